@@ -271,6 +271,7 @@ fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
     let socket = "/var/run/docker.sock:/var/run/docker.sock";
     let text = std::fs::read_to_string(&file)
         .unwrap()
+        .replace("container-firewall: enforce", "")
         .replace("volumes: \"/srv/cache:/data\"", &format!("volumes: [/srv/cache:/data, {socket}]"))
         .replace("    image: registry", &format!("    volumes: {socket}\n    image: registry"));
     std::fs::write(&file, &text).unwrap();

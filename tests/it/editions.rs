@@ -70,3 +70,36 @@ fn the_manual_lists_each_default() {
         assert_says(&page, &format!("| `{}` |", default.id()));
     }
 }
+
+#[test]
+fn a_process_without_root_gets_its_low_port_or_a_finding() {
+    let file = |keys: &str| format!("{ONE_NODE}services: {{files: {{run: /usr/bin/files, {keys}}}}}\n");
+    for (keys, needs_capability) in [
+        ("user: www-data, listen: 80", true),
+        ("user: www-data, listen: 1024", false),
+        ("user: root, listen: 80", false),
+        ("listen: 80", false),
+    ] {
+        let has_finding = |line| run(&file(keys), line, "validate new.yaml").out.contains("[low-port]");
+        assert_eq!((has_finding(""), has_finding("edition: 2027")), (needs_capability, false), "{keys}");
+        let plan = run(&file(keys), "edition: 2027", "plan old.yaml new.yaml").out;
+        assert_eq!(
+            plan.contains("low-ports begins") && plan.contains("restarts files"),
+            needs_capability,
+            "{keys}\n{plan}"
+        );
+    }
+}
+
+#[test]
+fn only_the_new_edition_limits_the_ciphers_of_a_proxy() {
+    let site = format!(
+        "{ONE_NODE}services: {{web: {{image: 'web:1.0.0', domain: club.example.com, listen: 80, health: /}}}}\n"
+    );
+    let plan = run(&site, "edition: 2027", "plan old.yaml new.yaml").out;
+    assert!(plan.starts_with("all services stay available"), "{plan}");
+    assert_says(&plan, "intermediate-ciphers begins");
+    assert_says(&plan, "reloads haproxy");
+    let without_tls = site.replace("listen: 80", "https: false, listen: 80");
+    assert_eq!(run(&without_tls, "edition: 2027", "plan old.yaml new.yaml").out, "nothing to do\n");
+}

@@ -131,7 +131,7 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
     ] {
         assert!(rows.iter().any(|found| found == row), "{row}: {rows:#?}");
     }
-    let rows = by_service(THREE_SERVERS);
+    let rows = by_service(&THREE_SERVERS.replace("container-firewall: enforce\n", ""));
     let is_of_web =
         |row: &&String| row.contains("web") && row.ends_with(",db,[15432/tcp],db-proxy:5432,true]");
     assert!(rows.iter().any(|row| is_of_web(&row)), "{rows:#?}");
@@ -139,6 +139,7 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
         row.contains("web") && row.contains("],db,[") && row.contains("15432") && row.ends_with("null,false]")
     };
     assert!(rows.iter().any(avoids_proxy), "{rows:#?}");
+    assert!(!by_service(THREE_SERVERS).iter().any(avoids_proxy));
     assert_says(
         &Project::new(SHOP).run("matrix t.yaml --services --format csv"),
         "web,db,5432/tcp,,false,certainly",

@@ -61,6 +61,7 @@ mod fronts;
 mod golden;
 mod guard;
 mod haproxy;
+mod hardening;
 mod health;
 mod import;
 mod iptables_options;

@@ -269,7 +269,7 @@ fn the_readme_knows_each_file_and_its_generic_scripts_are_the_same_everywhere() 
             }
         }
     }
-    assert_eq!(versions.len(), 9, "{:?}", versions.keys());
+    assert_eq!(versions.len(), 10, "{:?}", versions.keys());
     versions.retain(|_, texts| texts.len() > 1);
     assert!(versions.is_empty(), "{:?}", versions.keys());
 }

@@ -25,8 +25,9 @@ STEP    NODE           WHAT HAPPENS
 2       n-1            replaces db (1.0 -> 1.1)
 3 to 4  n-2, n-3       replaces app (1.0 -> 2)
 
-note: db stops first, because it has neither a `domain` nor `update`. To avoid
-      that, write `update: start-first` if two containers may run side by side
+note: db stops first, because it has a writable volume. To avoid that, write
+      `update: start-first` if two containers may write there at once, as with
+      uploads
 
 COMMANDS
 rancher-gen deploy new.yaml

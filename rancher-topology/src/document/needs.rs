@@ -128,6 +128,9 @@ pub struct ProductLimit {
     /// The smallest value with which the server starts. Without it, no lint asks for the setting.
     #[serde(default)]
     pub least: Option<i64>,
+    /// True if the server keeps the soft limit of open files that it starts with. Java and Go raise it to the hard one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_soft_limit: bool,
     /// The roles that need it. Default: all roles.
     #[serde(default)]
     pub role: OneOrMany<Spanned<Name>>,

@@ -9,7 +9,7 @@ use crate::document::{Product, ProductCheck, ProductLimit, ProductPeers, Product
 use crate::scalar::{FileOwner, Name, Text};
 use crate::topology::{NodeId, Service, ServiceId, Topology};
 
-/// The limit of open files. Docker and the units of packages allow enough of them, and a default could only lower that.
+/// The limit of open files. A container gets no default, which could lower its limit, or be more than its node can grant.
 pub(crate) const OPEN_FILES: &str = "nofile";
 
 /// Returns a number by which process limits can be compared. -1 means unlimited.

@@ -15,17 +15,31 @@ pub enum EditionDefault {
     UnitScripts,
     /// On an Application Load Balancer, the priority of a site's rule follows from its domain.
     FixedRulePriorities,
+    /// HAProxy offers only the ciphers of Mozilla's intermediate profile.
+    IntermediateCiphers,
+    /// A host process with a `user` can bind its ports below 1024.
+    LowPorts,
 }
 
 impl EditionDefault {
     /// All of them, in the order in which they are printed.
-    pub const ALL: &[Self] = &[Self::AbortUploads, Self::UnitScripts, Self::FixedRulePriorities];
+    pub const ALL: &[Self] = &[
+        Self::AbortUploads,
+        Self::UnitScripts,
+        Self::FixedRulePriorities,
+        Self::IntermediateCiphers,
+        Self::LowPorts,
+    ];
 
     /// Returns the first edition that has this default.
     #[must_use]
     pub const fn since(self) -> Edition {
         match self {
-            Self::AbortUploads | Self::UnitScripts | Self::FixedRulePriorities => Edition::E2027,
+            Self::AbortUploads
+            | Self::UnitScripts
+            | Self::FixedRulePriorities
+            | Self::IntermediateCiphers
+            | Self::LowPorts => Edition::E2027,
         }
     }
 
@@ -36,6 +50,8 @@ impl EditionDefault {
             Self::AbortUploads => "abort-uploads",
             Self::UnitScripts => "unit-scripts",
             Self::FixedRulePriorities => "fixed-rule-priorities",
+            Self::IntermediateCiphers => "intermediate-ciphers",
+            Self::LowPorts => "low-ports",
         }
     }
 
@@ -50,6 +66,10 @@ impl EditionDefault {
             Self::FixedRulePriorities => {
                 "on AWS, a new site, path or redirect leaves the listener rules of the others alone"
             }
+            Self::IntermediateCiphers => {
+                "the proxy refuses clients that lack the ciphers of Mozilla's intermediate profile"
+            }
+            Self::LowPorts => "a host process with a `user` can bind its ports below 1024",
         }
     }
 
@@ -69,6 +89,13 @@ impl EditionDefault {
                 .filter(|balancer| *balancer.kind == LoadBalancerKind::Application)
                 .flat_map(|balancer| &balancer.listeners)
                 .any(super::Listener::has_rules_for_fixed_priorities),
+            Self::IntermediateCiphers => topology
+                .haproxies()
+                .flat_map(|(id, _)| &topology[id].listeners)
+                .any(|listener| listener.listen.protocol.needs_certificate()),
+            Self::LowPorts => {
+                topology.services.iter().any(|service| topology.low_port_without_root(service).is_some())
+            }
         }
     }
 }

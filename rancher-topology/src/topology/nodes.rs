@@ -82,6 +82,13 @@ impl Pool {
         !self.engine.is_none()
     }
 
+    /// Returns whether systemd can give a capability to a process without root. Source: systemd's NEWS for 229.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_ambient_capabilities(&self) -> bool {
+        self.systemd >= 229
+    }
+
     /// Returns whether the engine is Docker.
     #[must_use]
     pub fn has_docker(&self) -> bool {

@@ -3,6 +3,9 @@
 use super::{InstanceId, Known, NodeId, Service, Topology};
 use crate::document::{OnChange, Restart};
 
+/// The kernel parameter with the first port that any user may bind.
+const FIRST_FREE_PORT: &str = "net.ipv4.ip_unprivileged_port_start";
+
 /// The settings of a service that runs as a host process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -90,5 +93,24 @@ impl Topology {
         all.filter_map(|one| {
             Some((*one, self[self[*one].service].process.as_ref().filter(|own| own.is_installed())?))
         })
+    }
+}
+
+impl Topology {
+    /// Returns a port that a host process with `run` can bind only with a capability.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn low_port_without_root(&self, service: &Service) -> Option<u16> {
+        let user = service.user.as_ref()?.split(':').next()?;
+        if service.process.as_ref()?.is_packaged || matches!(user, "0" | "root") {
+            return None;
+        }
+        let sockets = service.listen.iter().filter(|ports| ports.whole_protocol().is_none());
+        let port = sockets.map(|ports| ports.range.first()).min()?;
+        let is_refused = |node: &NodeId| {
+            let written = self.pool_of(*node).sysctls.iter().find(|(key, _)| key.as_str() == FIRST_FREE_PORT);
+            port < written.and_then(|(_, value)| value.parse().ok()).unwrap_or(1024)
+        };
+        service.placement.iter().any(is_refused).then_some(port)
     }
 }

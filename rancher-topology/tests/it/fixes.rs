@@ -46,6 +46,18 @@ const BY_HAND: &[(&str, &[&str])] = &[
         &["product-version", "database-package", "kubernetes-version", "kubernetes-support"],
     ),
     ("only the user knows which range and port are free", &["wireguard-mesh"]),
+    ("only the user knows the address of the router", &["mesh-behind-router"]),
+    (
+        "only the user knows what the program needs",
+        &[
+            "container-firewall",
+            "docker-dns",
+            "low-port",
+            "secrets-mounted",
+            "traffic-unenforced",
+            "weak-isolation",
+        ],
+    ),
     ("only the user knows whether the service is a job or a server", &["job"]),
     (
         "only the user knows which containers belong together",

@@ -18,6 +18,7 @@ CHECKS=(
     'check_disks status'
     'check_proxy_certificates status'
     'check_maintenance status'
+    'check_upkeep status'
     'check_watcher status'
 )
 

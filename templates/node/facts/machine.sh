@@ -19,7 +19,7 @@ report_machine() {
 
 # Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
 needs_reboot() {
-    if is_reboot_due || [ -e /run/reboot-required ]; then return 0; fi
+    if is_reboot_due || [ -e /run/reboot-required ] || runs_replaced_files; then return 0; fi
     if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
     [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }

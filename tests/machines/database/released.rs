@@ -24,7 +24,7 @@ fn three_servers_of_0_1_5_report_and_then_enforce_without_a_lost_order() {
     shop.deploy("");
     shop.await_order("");
     shop.assert_whole();
-    assert!(!shop.cluster.ends_with(0, "status --audit").contains("traffic-to"));
+    assert!(!shop.cluster.ends_with(0, "status").contains("traffic-to"));
 
     let running = |shop: &Shop| shop.cluster.run("s1", RUNNING);
     let before = running(&shop);

@@ -65,6 +65,7 @@ fn each_record_has_to_lead_to_a_proxy() {
     let setup = r#"PUBLIC='own translated'
         records() { echo "$1"; }
         challenge() { case $2 in own | front) printf 'head\ntest.T' ;; new) printf 'head\ntest.none' ;; parked) echo 404 ;;
+            guarded) echo 'HTTP/1.1 403 Forbidden' ;;
             cdn) printf 'head\nLocation: https://cdn/.well-known/acme-challenge/test\r\n' ;; esac; }"#;
     check(
         setup,
@@ -77,6 +78,8 @@ fn each_record_has_to_lead_to_a_proxy() {
             ("dns_problem 'front dead' T", ""),
             ("dns_problem cdn T", "it leads to cdn, where another server answers"),
             ("BEHIND=yes dns_problem cdn T", ""),
+            ("dns_problem guarded T", "it leads to guarded, where another server answers"),
+            ("BEHIND=yes dns_problem guarded T", ""),
             ("PUBLIC= dns_problem dead T", ""),
         ],
     );

@@ -187,6 +187,7 @@ impl Status {
                 | ProblemKind::Vanished
                 | ProblemKind::DatabaseCopy
                 | ProblemKind::Undeclared
+                | ProblemKind::Upkeep
                 | ProblemKind::Record => self.warnings.push(text),
                 ProblemKind::Docker
                 | ProblemKind::Data

@@ -35,6 +35,7 @@ struct Node {
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
     uses_second_ports: bool,
+    limits_ciphers: bool,
     kubernetes: Option<Server>,
 }
 
@@ -146,6 +147,8 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         address: Raw::number(topology[node].address),
         priority: 200 - nodes.iter().take_while(|peer| **peer != node).count().min(199),
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
+        limits_ciphers: topology.has_default(EditionDefault::IntermediateCiphers)
+            && EditionDefault::IntermediateCiphers.concerns(topology),
         header_room: header_room(topology, node),
         uses_second_ports: super::second_ports::are_known_to(cx.templates),
         routers,

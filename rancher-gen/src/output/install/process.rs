@@ -117,6 +117,7 @@ pub(super) fn render(
     let user = service.user.as_deref().unwrap_or_default();
     let mut definition = BTreeSet::from([format!("{} {user} {}", process.unit, service.command.join("\0"))]);
     definition.extend(systemd::limits(service, topology.pool_of(node).systemd));
+    definition.extend(systemd::capabilities(topology, service, node));
     let mut contents = BTreeSet::from([topology.command_of(instance).join("\0")]);
     let mut environment = String::new();
     let mut variables: Vec<_> = service.environment.iter().collect();

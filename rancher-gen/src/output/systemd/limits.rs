@@ -1,6 +1,6 @@
 //! The limits of a host process as directives of its unit.
 
-use rancher_topology::topology::Service;
+use rancher_topology::topology::{EditionDefault, NodeId, Service, Topology};
 
 /// Returns a line `DIRECTIVE=VALUE` for each limit. Sources: systemd.exec(5), systemd.kill(5),
 /// systemd.resource-control(5), and systemd's NEWS for the versions.
@@ -21,4 +21,13 @@ pub(crate) fn limits(service: &Service, version: u16) -> Vec<String> {
         options.stop_grace_period.map(|time| format!("TimeoutStopSec={}ms", time.milliseconds.max(1))),
     ];
     ulimits.chain(others.into_iter().flatten()).collect()
+}
+
+/// Returns the directive that lets a host process bind its low port, if it needs one.
+pub(crate) fn capabilities(topology: &Topology, service: &Service, node: NodeId) -> Option<String> {
+    if topology.has_default(EditionDefault::LowPorts) && topology.pool_of(node).has_ambient_capabilities() {
+        topology.low_port_without_root(service)?;
+        return Some("AmbientCapabilities=CAP_NET_BIND_SERVICE".to_owned());
+    }
+    None
 }

@@ -13,7 +13,7 @@ mod job;
 mod limits;
 mod process;
 
-pub(super) use limits::limits;
+pub(super) use limits::{capabilities, limits};
 
 use rancher_topology::topology::{NodeId, StartedBy, Topology};
 use serde::Serialize;

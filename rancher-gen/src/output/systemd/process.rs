@@ -103,8 +103,8 @@ pub(super) fn unit<'t>(
             || words.iter().any(|word| secrets::has_secret(word)),
         reloads: *process.on_change == OnChange::Reload,
         restart: service.restart.in_systemd(),
-        limits: super::limits(service, version)
-            .iter()
+        limits: (super::limits(service, version).iter())
+            .chain(&super::capabilities(topology, service, node))
             .map(|line| Raw::quoted(Format::Systemd, &[Piece::Checked(line)]))
             .collect::<Result<_, _>>()?,
         since_230: version >= 230,

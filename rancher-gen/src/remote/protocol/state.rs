@@ -287,6 +287,8 @@ pub(crate) enum ProblemKind {
     Memory,
     /// A container has opened a connection that the file lacks. If it is being blocked, the kind is another one.
     Undeclared,
+    /// The operating system needs its administrator.
+    Upkeep,
     /// An earlier release has installed the node.
     Record,
     #[serde(other)]

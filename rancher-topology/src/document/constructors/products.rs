@@ -108,7 +108,7 @@ constructor! {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     ProductLimit(name: Text, value: i64) {name: name.into(), value: value}
-    least role when unless
+    least keeps_soft_limit role when unless
 }
 
 constructor! {

@@ -10,6 +10,7 @@ use super::foreign::{self, Foreign};
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::merge::MERGE;
 use crate::document::source::{Kind, NodeId, Tree};
+use crate::scalar::Os;
 
 /// The maximum number of keys that a message lists.
 const MOST_KEYS: usize = 8;
@@ -135,6 +136,9 @@ impl Mistake {
             }
             Mistaken::Variant { name, known } => {
                 let error = Diagnostic::error("unknown-word", format!("unknown value `{name}`"), span);
+                if is_newer_system(name, known) {
+                    return error.help("this version of rancher-gen does not know that release: upgrade it, or write `os: other`");
+                }
                 match abbreviated(name, known).or_else(|| nearest(name, known.iter().copied())) {
                     Some(near) => error
                         .help(format!("did you mean `{near}`?"))
@@ -357,4 +361,17 @@ fn each_required_key_has_an_example() {
     let mut all: Vec<_> = required.chain(supplied.map(|(name, key)| (name, key.to_owned()))).collect();
     all.retain(|(name, key)| example(name, key).contains('…'));
     assert_eq!(all, []);
+}
+
+/// True for a later release of a known system, such as `debian-14`. It is no misspelling of an earlier one.
+fn is_newer_system(name: &str, known: &[&str]) -> bool {
+    let parts = |word: &str| -> Option<(String, f32)> {
+        let (system, release) = word.rsplit_once('-')?;
+        Some((system.to_owned(), release.parse().ok()?))
+    };
+    let Some((system, release)) = parts(name).filter(|_| known.contains(&Os::Other.as_str())) else {
+        return false;
+    };
+    let releases = known.iter().filter_map(|word| parts(word)).filter(|(other, _)| *other == system);
+    releases.map(|(_, known_release)| known_release).reduce(f32::max).is_some_and(|newest| release > newest)
 }

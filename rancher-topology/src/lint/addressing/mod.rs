@@ -4,6 +4,7 @@ mod address_outside_subnet;
 mod container_network_collision;
 mod duplicate_address;
 mod host_bits;
+mod mesh_behind_router;
 mod node_count;
 mod observed_address_outside;
 mod observed_address_taken;
@@ -30,6 +31,7 @@ pub const FAMILY: Family = Family {
         &address_outside_subnet::LINT,
         &virtual_address_apart::LINT,
         &wireguard_mesh::LINT,
+        &mesh_behind_router::LINT,
         &duplicate_address::LINT,
         &node_count::LINT,
         &container_network_collision::LINT,

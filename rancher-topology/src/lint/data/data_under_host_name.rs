@@ -20,7 +20,7 @@ pub(super) const LINT: Lint = Lint {
     source: "Docker Hub, rabbitmq, \"Running the daemon\".",
     bad: "\
 services:
-  queue: {image: rabbitmq:4.2.1, placement: node-1, volumes: \"/srv/queue:/var/lib/rabbitmq\"}
+  queue: {image: rabbitmq:4.2.1, placement: node-1, volumes: \"/srv/queue:/var/lib/rabbitmq\", ulimits: {nofile: 65536}}
 ",
     good: "\
 services:
@@ -28,6 +28,7 @@ services:
     image: rabbitmq:4.2.1
     placement: node-1
     volumes: \"/srv/queue:/var/lib/rabbitmq\"
+    ulimits: {nofile: 65536}
     environment: {RABBITMQ_NODENAME: rabbit@localhost}
 ",
     found: Found::Whole(check),

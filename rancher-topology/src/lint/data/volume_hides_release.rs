@@ -3,7 +3,7 @@
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{named_or_recognised, writable_volumes};
-use crate::topology::{Service, ServiceId, Topology};
+use crate::topology::{Service, ServiceId, Topology, TrafficTarget};
 
 /// The folders into which frameworks build their files.
 const BUILT_FOLDERS: [&str; 7] = ["assets", "build", "dist", "packs", "public", "static", "staticfiles"];
@@ -11,6 +11,9 @@ const BUILT_FOLDERS: [&str; 7] = ["assets", "build", "dist", "packs", "public", 
 const UPLOAD_FOLDERS: [&str; 4] = ["data", "media", "storage", "uploads"];
 /// Words of a command that fills a folder.
 const FILLING_WORDS: [&str; 5] = ["assets:precompile", "build", "collectstatic", "cp", "rsync"];
+const WEB_SERVERS: [&str; 4] = ["caddy", "httpd", "nginx", "nginx-unprivileged"];
+/// Official images whose start script fills their web root.
+const FILLING_IMAGES: [&str; 4] = ["joomla", "matomo", "nextcloud", "wordpress"];
 
 pub(super) const LINT: Lint = Lint {
     id: "volume-hides-release",
@@ -18,7 +21,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "A shared volume keeps the static files of the first image.",
     reason: "Docker copies the files of an image into a named volume only while the volume is empty. So each later release \
              serves the first files, also with `disposable`. The lint judges by the name of the folder, such as `static` \
-             or `public`. If the image's start script fills the folder, or it has only uploads, allow this finding.",
+             or `public`, and by a web server that reads the same path. If the image's start script fills the folder, or it has only uploads, allow this finding.",
     source: "Docker documentation, \"Volumes\".",
     bad: "\
 services:
@@ -42,7 +45,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let mut reported = Vec::new();
     for (id, written) in cx.topology.service_ids().zip(cx.document.services.values()) {
         for (volume, folder) in writable_volumes(&cx.topology[id]) {
-            if volume.starts_with('/') || !has_built_files(folder) || reported.contains(&volume) {
+            let is_from_image = has_built_files(folder) || is_web_root(cx.topology, id, volume, folder);
+            if volume.starts_with('/') || !is_from_image || reported.contains(&volume) {
                 continue;
             }
             let mount = format!("{volume}:{folder}");
@@ -65,8 +69,36 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 }
 
 fn has_built_files(folder: &str) -> bool {
-    folder.rsplit('/').next().is_some_and(|name| BUILT_FOLDERS.contains(&name))
-        && !folder.split('/').any(|name| UPLOAD_FOLDERS.contains(&name))
+    folder.rsplit('/').next().is_some_and(|name| BUILT_FOLDERS.contains(&name)) && !has_uploads(folder)
+}
+
+fn has_uploads(path: &str) -> bool {
+    path.split('/').any(|name| UPLOAD_FOLDERS.contains(&name))
+}
+
+/// True if a web server reads the volume at the application's own path, as it has to for FastCGI.
+fn is_web_root(topology: &Topology, id: ServiceId, volume: &str, folder: &str) -> bool {
+    let runs = |service: &Service, programs: &[&str]| {
+        let name = service.image.rsplit('/').next().and_then(|name| name.split([':', '@']).next());
+        name.is_some_and(|name| programs.contains(&name))
+    };
+    let Some(node) = topology[id].placement.first() else { return false };
+    if has_uploads(folder) || has_uploads(volume) || runs(&topology[id], &FILLING_IMAGES) {
+        return false;
+    }
+    let mount = format!("{volume}:{folder}:ro");
+    let mut neighbours =
+        topology.instances_on(*node).iter().map(|instance| &topology[topology[*instance].service]);
+    neighbours.any(|service| {
+        runs(service, &WEB_SERVERS) && service.volumes.contains(&mount) && is_client_of(service, id)
+    })
+}
+
+fn is_client_of(service: &Service, server: ServiceId) -> bool {
+    service
+        .traffic_to
+        .iter()
+        .any(|traffic| matches!(&traffic.to, TrafficTarget::Services(servers) if servers.contains(&server)))
 }
 
 /// Returns a service with another image that has the volume too, unless something renews its files.

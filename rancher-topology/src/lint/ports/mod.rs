@@ -6,6 +6,7 @@ mod derived_port_exposed;
 mod ephemeral_port;
 mod listen_address_absent;
 mod listen_on_loopback;
+mod low_port;
 mod management_port_taken;
 mod name_elsewhere;
 mod other_bridges;
@@ -50,5 +51,6 @@ pub const FAMILY: Family = Family {
         &ephemeral_port::LINT,
         &management_port_taken::LINT,
         &system_port_taken::LINT,
+        &low_port::LINT,
     ],
 };

@@ -25,6 +25,7 @@ services:
     image: mongo:8.0.4
     placement: node-1
     volumes: \"db:/data/db\"
+    ulimits: {nofile: 64000}
     command: [mongod, --keyFile, /run/secrets/KEY]
     secrets: [KEY]
 ",
@@ -34,6 +35,7 @@ services:
     image: mongo:8.0.4
     placement: node-1
     volumes: \"db:/data/db\"
+    ulimits: {nofile: 64000}
     command: [mongod, --keyFile, /run/secrets/KEY]
     secrets: [{source: KEY, mode: \"0600\", owner: \"999:999\"}]
 ",

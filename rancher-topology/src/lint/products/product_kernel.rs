@@ -12,7 +12,7 @@ macro_rules! on_system {
             $os,
             ", engine: docker-29, groups: nodes}
 services:
-  db: {image: mongo:8.0.30, placement: node, volumes: \"db:/data/db\"}
+  db: {image: mongo:8.0.30, placement: node, volumes: \"db:/data/db\", ulimits: {nofile: 64000}}
 "
         )
     };

@@ -6,15 +6,16 @@ use super::{product_of, servers};
 use crate::diagnostic::{Edit, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{OPEN_FILES, rank};
+use crate::topology::Service;
 
 pub(super) const LINT: Lint = Lint {
     id: "product-limits",
     severity: Severity::Warning,
-    summary: "A server does not start with a kernel parameter or a process limit of its nodes.",
+    summary: "A kernel parameter or a process limit is too low for a server.",
     reason: "A member of an Elasticsearch or OpenSearch cluster exits at its start if `vm.max_map_count` has the \
              kernel's default. A container cannot set such a parameter, so it belongs to the pool. With `product`, the \
              pool and the service get these values by default. If your system sets the parameter, writing it does no \
-             harm.",
+             harm. Since Docker 29, a container also gets a soft limit of only 1024 open files.",
     source: "The columns `sysctls` and `ulimits` of each product, and its sources: `rancher-gen products NAME`.",
     bad: "\
 services:
@@ -56,12 +57,33 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 }
             }
         }
+        let mut too_few_files = Vec::new();
         for row in needs.limits(&needs.facts.ulimits) {
-            let (name, Some(least)) = (row.name.as_str(), row.least) else { continue };
+            let name = row.name.as_str();
             let set = service.options.ulimits.iter().find(|(own, _)| own == name);
+            if name == OPEN_FILES && row.keeps_soft_limit && set.is_none() && has_few_open_files(cx, service)
+            {
+                too_few_files.push(row.value);
+                continue;
+            }
+            let Some(least) = row.least else { continue };
             if set.map_or(name != OPEN_FILES, |(_, limit)| rank(limit.hard) < rank(least)) {
                 report(["services", &service.name], "ulimits", name, least, row.value);
             }
         }
+        if let Some(value) = too_few_files.first() {
+            findings.push(
+                LINT.finding(format!("`{}` can open only 1024 files", service.name), product_of(written))
+                    .why(format!("that is the default since Docker 29, and {title} recommends {value}, because each connection is a file"))
+                    .help(format!("write `ulimits: {{{OPEN_FILES}: {value}}}` in `{}`", service.name))
+                    .suggest(vec![Edit::set(None, ["services", &service.name, "ulimits", OPEN_FILES], value.to_string())]),
+            );
+        }
     }
+}
+
+/// The unit of containerd 2.1.5 sets no limit, and Docker 29 needs that version. Source: moby/moby#51485.
+fn has_few_open_files(cx: &Context<'_>, service: &Service) -> bool {
+    let mut engines = service.placement.iter().map(|node| &cx.topology.pool_of(*node).engine);
+    service.is_container() && engines.any(|engine| engine.is_docker() && engine.version.at_least(29, 0))
 }

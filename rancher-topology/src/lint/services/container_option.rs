@@ -13,11 +13,11 @@ pub(super) const LINT: Lint = Lint {
     source: "docker-compose 1.26.2, the schemas of file formats 1, 2.0 and 2.1; docker run, `--sysctl`.",
     bad: "\
 services:
-  worker: {image: worker:2.1.0, placement: node, cap-drop: ALL, privileged: true}
+  worker: {image: worker:2.1.0, placement: node, naming: numbered, container-name: worker-a}
 ",
     good: "\
 services:
-  worker: {image: worker:2.1.0, placement: node, cap-drop: ALL}
+  worker: {image: worker:2.1.0, placement: node, naming: numbered}
 ",
     found: Found::Refused,
     ..Lint::DEFAULTS

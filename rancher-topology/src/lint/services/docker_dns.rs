@@ -13,11 +13,11 @@ macro_rules! with_location {
             "\
 container-firewall: enforce
 services:
-  app: {image: app:1.4.2, placement: node-1, listen: 3000}
+  app: {image: app:1.4.2, placement: node, listen: 3000}
   proxy:
     image: proxy:1.4.2
-    placement: node-1
-    traffic-to: app
+    placement: node
+    traffic-to: {to: app, scope: own-node}
     files:
       /etc/nginx/conf.d/default.conf: \"server { location / { ",
             $location,
@@ -52,7 +52,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let mut all_words = texts().flat_map(|(_, text)| words(text));
         let Some(name) = all_words.find(|word| names_neighbour(topology, id, word)) else { continue };
         findings.push(
-            LINT.finding(format!("Docker's DNS cannot tell `{}` the address of `{name}`", service.name), file.span)
+            LINT.finding(format!("`{}` cannot get the address of `{name}` from Docker's DNS", service.name), file.span)
                 .here(format!("this names the resolver {DOCKER_DNS}"))
                 .why("with `container-firewall`, the names of other services are only in /etc/hosts")
                 .help("write the name without a variable or a resolver. If the resolver is only for outside names, allow this finding"),

@@ -11,8 +11,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "A container that is not `privileged` mounts the Docker socket, or a folder that contains it.",
     reason: "With the socket, a container can start another container that mounts the node's root folder. This gives \
              it root access to the node, regardless of its own settings. `:ro` does not help: it prevents deleting the \
-             socket, not connecting to it. A `privileged` service is not reported, because it already declares such \
-             access.",
+             socket, not connecting to it. `weak-isolation` reports a `privileged` service instead.",
     source: "Docker documentation, \"Docker daemon attack surface\".",
     bad: "\
 services:

@@ -1,6 +1,6 @@
 //! A container engine whose version was never released.
 
-use crate::diagnostic::Severity;
+use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::{DOCKER, NEWEST_DOCKER, Version};
 
@@ -9,7 +9,8 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Error,
     summary: "A node's engine has a version that was never released.",
     reason: "This version cannot be installed, and the rendered files would target an engine that does not exist. \
-             Docker went from 1.13 to 17.03, used year and month as its version up to 20.10, and continued with 23.0.",
+             Docker went from 1.13 to 17.03, used year and month as its version up to 20.10, and continued with 23.0. \
+             A version after the newest known one is only a warning.",
     source: "Docker documentation, \"Docker Engine release notes\", with its prior releases; the tags of moby/moby.",
     bad: "\
 nodes:
@@ -39,7 +40,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let engine = &declared.engine;
         let version = &engine.version;
         if version.major() > NEWEST_DOCKER {
-            findings.unchecked(&LINT, format!("it is not known whether {} exists", engine.value));
+            let message = format!("{} is newer than this version of rancher-gen knows", engine.value);
+            findings.push(
+                Diagnostic::new(LINT.id, Severity::Warning, message, engine.span)
+                    .why(format!("the files are rendered as for Docker {NEWEST_DOCKER}"))
+                    .help("upgrade rancher-gen, or allow this finding if that version exists"),
+            );
         } else if !is_released(version) {
             findings.push(
                 LINT.finding(format!("{} was never released", engine.value), engine.span)
@@ -85,7 +91,7 @@ mod tests {
     use crate::validate::complete;
 
     #[test]
-    fn unreleased_versions_are_reported_and_future_ones_are_unchecked() {
+    fn unreleased_versions_are_reported_and_future_ones_can_be_allowed() {
         let outcome = |engine: &str| {
             let report = validate(&complete(&LINT.good.replace("docker-29.4.0", engine)));
             assert!(report.topology.is_some(), "{report:#?}");
@@ -114,6 +120,9 @@ mod tests {
         ] {
             assert!(outcome(never).0.unwrap().contains(beside), "{never}: {:?}", outcome(never));
         }
-        assert_eq!(outcome("docker-273.1"), (None, 1));
+        let newer = complete(&LINT.good.replace("docker-29.4.0", "docker-273.1"));
+        assert_eq!(validate(&newer).worst(), Some(crate::Severity::Warning));
+        let allowed = validate(&(newer + "allow: {engine-version: it is released}\n"));
+        assert!(allowed.findings.is_empty() && allowed.unchecked.is_empty(), "{allowed:#?}");
     }
 }

@@ -6,8 +6,10 @@ mod engine_package;
 mod engine_version;
 mod loopback_registry;
 mod mixed_image_versions;
+mod secrets_mounted;
 mod unpinned_image;
 mod unsupported_software;
+mod weak_isolation;
 
 pub(crate) use unsupported_software::unsupported;
 
@@ -22,6 +24,8 @@ pub const FAMILY: Family = Family {
         &loopback_registry::LINT,
         &docker_socket::LINT,
         &dangerous_capability::LINT,
+        &weak_isolation::LINT,
+        &secrets_mounted::LINT,
         &engine_version::LINT,
         &engine_package::LINT,
         &unsupported_software::LINT,

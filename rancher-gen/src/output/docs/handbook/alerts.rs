@@ -65,6 +65,7 @@ fn subjects(topology: &Topology, kind: &str) -> Option<Vec<ServiceId>> {
     let only_if = |applies: bool| if applies { Some(Vec::new()) } else { None };
     match kind {
         "node" => only_if(topology.nodes.len() > 1),
+        "blocked" => only_if(topology.service_ids().any(|id| topology.confines(id))),
         "tunnel" => only_if(topology.wireguard.is_some()),
         "docker" | "version" => only_if(topology.pools.iter().any(Pool::has_docker)),
         "domain" => only_if(topology.acme.is_some()),

@@ -5462,7 +5462,7 @@ report_machine() {
 
 # Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
 needs_reboot() {
-    if is_reboot_due || [ -e /run/reboot-required ]; then return 0; fi
+    if is_reboot_due || [ -e /run/reboot-required ] || runs_replaced_files; then return 0; fi
     if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
     [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
@@ -5607,6 +5607,60 @@ visit_sites() { # REQUESTS
         say "$status"
         report_text site-statuses "$status"
     done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
+}
+
+# --- the upkeep of the operating system ------------------------------------------------------------------------------
+# Owns the answers about sshd, the clock, waiting updates, and processes that run replaced files.
+
+CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
+
+# Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
+public_port_with_passwords() {
+    local settings key port
+    settings=$'\n'$(sshd -T 2>/dev/null)$'\n'
+    # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
+    [[ $settings == *$'\npasswordauthentication yes\n'* ||
+        ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
+    # A password as the second factor is no way in.
+    if [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]; then return 1; fi
+    while read -r key port; do
+        if [ "$key" = port ] && grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then
+            echo "$port"
+            return 0
+        fi
+    done <<<"$settings"
+    return 1
+}
+
+# A container has the clock of its host.
+has_unsynchronised_clock() {
+    ! systemd-detect-virt -cq 2>/dev/null && [ "$(timeout 5 timedatectl show -p NTPSynchronized 2>/dev/null)" = NTPSynchronized=no ]
+}
+
+# Prints the packages, as far as the lists of apt know them. It downloads nothing.
+waiting_security_updates() {
+    command -v apt-get >/dev/null 2>&1 || return 0
+    timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null | awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }'
+}
+
+# Prints a program or a library that an update has replaced since the start of a host process.
+replaced_file_of() { # PROCESS
+    local group process
+    group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
+    [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
+    while read -r process; do
+        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }' \
+            "$PROCESS_FILES/$process/maps" 2>/dev/null && return 0
+    done <"$CONTROL_GROUPS$group/cgroup.procs"
+    return 1
+}
+
+runs_replaced_files() {
+    local name
+    for name in $INSTALLED_PROCESSES; do
+        if replaced_file_of "$name" >/dev/null; then return 0; fi
+    done
+    return 1
 }
 
 # --- the versions of host processes ---------------------------------------------------------------------------------
@@ -6553,6 +6607,7 @@ CHECKS=(
     'check_disks status'
     'check_proxy_certificates status'
     'check_maintenance status'
+    'check_upkeep status'
     'check_watcher status'
 )
 
@@ -7200,6 +7255,31 @@ explain_blocked_connections() {
             echo "install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"
         fi
     done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+}
+
+# --- the upkeep of the operating system ------------------------------------------------------------------------------
+# Owns the warnings about it. They are slow and never urgent, so only `rancher-gen status` asks for them.
+
+check_upkeep() {
+    local port packages name path
+    if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
+    if port=$(public_port_with_passwords); then
+        report_row problems upkeep passwords \
+            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` into /etc/ssh/sshd_config.d/00-keys.conf, and reload sshd"
+    fi
+    if has_unsynchronised_clock; then
+        report_row problems upkeep clock "the clock is not synchronised, and certificates and backups depend on it. To see why, run there: timedatectl"
+    fi
+    mapfile -t packages < <(waiting_security_updates)
+    if [ "${#packages[@]}" != 0 ]; then
+        report_row problems upkeep updates \
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot '--upgrade --if-needed')"
+    fi
+    for name in $INSTALLED_PROCESSES; do
+        if path=$(replaced_file_of "$name"); then
+            report_row problems upkeep "$name" "$name still runs the earlier $path, which an update has replaced. To use the new one: $(operator_command reboot --if-needed)"
+        fi
+    done
 }
 
 # --- the watcher of the alerts ---------------------------------------------------------------------------------------

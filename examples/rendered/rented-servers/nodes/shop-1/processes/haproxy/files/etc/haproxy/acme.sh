@@ -192,7 +192,7 @@ records() { # NAME
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 challenge() { # NAME ADDRESS
     timeout 5 bash -c 'exec 3<>"/dev/tcp/$2/80" &&
-        env printf "GET /.well-known/acme-challenge/test HTTP/1.0\r\nHost: %s\r\n\r\n" "$1" >&3 && head -c 8000 <&3' - "$@" 2>/dev/null | tr -d '\0'
+        env printf "GET /.well-known/acme-challenge/test HTTP/1.0\r\nHost: %s\r\nUser-Agent: rancher-gen\r\n\r\n" "$1" >&3 && head -c 8000 <&3' - "$@" 2>/dev/null | tr -d '\0'
 }
 
 is_own() { [[ " $PUBLIC " == *" $1 "* ]]; } # ADDRESS
@@ -207,6 +207,8 @@ dns_problem() { # NAME THUMBPRINT
         answer=$(challenge "$1" "$address")
         # A CDN can redirect all plain requests. The authority follows, and port 443 answers challenges too.
         if [[ -n $BEHIND && ${answer,,} == *$'\n'"location: https://$1"*/acme-challenge/test* ]]; then has_front=yes && continue; fi
+        # A CDN can take this node for a bot, and still let the authority pass.
+        if [[ -n $BEHIND && $answer == HTTP/1.?' 403 '* ]] && ! is_own "$address"; then has_front=yes && continue; fi
         case $answer in
         *$'\n'"test.$2") is_own "$address" || has_front=yes ;;
         '') is_own "$address" || silent=$address ;;

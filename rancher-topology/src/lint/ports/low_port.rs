@@ -1,0 +1,56 @@
+//! A host process that lacks the right to bind its port.
+
+use crate::diagnostic::Severity;
+use crate::lint::{Context, Findings, Found, Lint};
+use crate::topology::EditionDefault;
+
+macro_rules! with_port {
+    ($port:literal) => {
+        concat!(
+            "\
+services:
+  files: {run: /usr/local/bin/files, user: www-data, placement: node, listen: ",
+            $port,
+            "}
+  reader: {image: reader:1.4.2, placement: node, traffic-to: files}
+security-groups:
+  nodes:
+    inbound:
+      - {port: ",
+            $port,
+            "/tcp, from: self, purpose: files}
+"
+        )
+    };
+}
+
+pub(super) const LINT: Lint = Lint {
+    id: "low-port",
+    severity: Severity::Warning,
+    summary: "A host process with a `user` listens on a port below 1024.",
+    reason: "Only root, or a process with the capability `CAP_NET_BIND_SERVICE`, can bind such a port. With `edition: 2027`, \
+             the unit grants it. If the program's file has that capability, allow this finding.",
+    source: "capabilities(7); systemd.exec(5), `AmbientCapabilities`.",
+    bad: with_port!("80"),
+    good: with_port!("8080"),
+    found: Found::Whole(check),
+    ..Lint::DEFAULTS
+};
+
+fn check(cx: &Context<'_>, findings: &mut Findings) {
+    let topology = cx.topology;
+    for service in &topology.services {
+        let Some(port) = topology.low_port_without_root(service) else { continue };
+        let has_old_systemd =
+            service.placement.iter().any(|node| !topology.pool_of(*node).has_ambient_capabilities());
+        if topology.has_default(EditionDefault::LowPorts) && !has_old_systemd {
+            continue;
+        }
+        let remedy = if has_old_systemd { "" } else { "write `edition: 2027`, or " };
+        findings.push(
+            LINT.finding(format!("`{}` cannot bind port {port}", service.name), service.span)
+                .why("its `user` lacks the capability for ports below 1024")
+                .help(format!("{remedy}let it listen on a higher port")),
+        );
+    }
+}

@@ -1,0 +1,53 @@
+# --- the upkeep of the operating system ------------------------------------------------------------------------------
+# Owns the answers about sshd, the clock, waiting updates, and processes that run replaced files.
+
+CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
+
+# Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
+public_port_with_passwords() {
+    local settings key port
+    settings=$'\n'$(sshd -T 2>/dev/null)$'\n'
+    # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
+    [[ $settings == *$'\npasswordauthentication yes\n'* ||
+        ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
+    # A password as the second factor is no way in.
+    if [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]; then return 1; fi
+    while read -r key port; do
+        if [ "$key" = port ] && grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then
+            echo "$port"
+            return 0
+        fi
+    done <<<"$settings"
+    return 1
+}
+
+# A container has the clock of its host.
+has_unsynchronised_clock() {
+    ! systemd-detect-virt -cq 2>/dev/null && [ "$(timeout 5 timedatectl show -p NTPSynchronized 2>/dev/null)" = NTPSynchronized=no ]
+}
+
+# Prints the packages, as far as the lists of apt know them. It downloads nothing.
+waiting_security_updates() {
+    command -v apt-get >/dev/null 2>&1 || return 0
+    timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null | awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }'
+}
+
+# Prints a program or a library that an update has replaced since the start of a host process.
+replaced_file_of() { # PROCESS
+    local group process
+    group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
+    [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
+    while read -r process; do
+        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }' \
+            "$PROCESS_FILES/$process/maps" 2>/dev/null && return 0
+    done <"$CONTROL_GROUPS$group/cgroup.procs"
+    return 1
+}
+
+runs_replaced_files() {
+    local name
+    for name in $INSTALLED_PROCESSES; do
+        if replaced_file_of "$name" >/dev/null; then return 0; fi
+    done
+    return 1
+}
