@@ -71,6 +71,18 @@ fn each_rule_does_what_it_says() {
     }
 }
 
+#[test]
+fn the_new_edition_refuses_weak_ciphers() {
+    for path in [oldest(), newest()] {
+        for (edition, accepts_weak) in [("", true), ("edition: 2027\n", false)] {
+            let lab = Lab::start(&format!("{REPLICAS}{edition}"), &path);
+            let answers = |cipher: &str| lab.get(&format!("https://example.com/ --tls-max 1.2 --ciphers {cipher}")).starts_with("HTTP/");
+            assert!(answers("ECDHE-ECDSA-AES128-GCM-SHA256"), "{edition}");
+            assert_eq!(answers("ECDHE-ECDSA-AES128-SHA"), accepts_weak, "{edition}");
+        }
+    }
+}
+
 /// HAProxy 3.2 warns of what 3.3 refuses, such as a frontend and a backend with one name.
 #[test]
 fn the_haproxy_of_debian_unstable_has_no_warning() {
