@@ -35,9 +35,10 @@ fn show_gives_the_edition_as_the_reason_of_a_default() {
     for (line, is_on, word) in
         [("", false, "with"), ("edition: 2026", false, "with"), ("edition: 2027", true, "since")]
     {
-        let expected =
-            json!({"unit-scripts": {"value": is_on, "assumed": format!("{word} edition 2027, {effect}")}});
-        assert_eq!(json_of(PROXIES, line, "show new.yaml")["edition-defaults"], expected, "{line}");
+        let expected = json!({"value": is_on, "assumed": format!("{word} edition 2027, {effect}")});
+        let defaults = &json_of(PROXIES, line, "show new.yaml")["edition-defaults"];
+        assert_eq!(defaults["unit-scripts"], expected, "{line}");
+        assert!(defaults["abort-uploads"].is_null(), "a default for AWS does not concern this file");
     }
     assert_eq!(json_of(ONE_NODE, "", "show new.yaml")["edition"]["value"], 2026);
     assert_eq!(json_of(ONE_NODE, "edition: 2027", "show new.yaml")["edition"], 2027);
@@ -56,11 +57,13 @@ fn an_earlier_edition_is_no_finding_and_an_unknown_one_is_an_error() {
 fn plan_shows_what_the_step_changes() {
     let effect = EditionDefault::UnitScripts.effect();
     let forward = json_of(PROXIES, "edition: 2027", "plan old.yaml new.yaml");
-    assert_eq!(forward["edition-changes"], json!([format!("unit-scripts begins: {effect}")]));
+    assert_eq!(forward["edition-changes"][0], format!("unit-scripts begins: {effect}"));
     assert_says(&forward["tasks"].to_string(), "keepalived");
     let back = run(PROXIES, "edition: 2027", "plan new.yaml old.yaml").out;
     assert_says(&back, "EDITION 2027 TO 2026 unit-scripts ends: the units");
-    assert_eq!(run(ONE_NODE, "edition: 2027", "plan old.yaml new.yaml").out, "nothing to do\n");
+    let alone = json_of(ONE_NODE, "edition: 2027", "plan old.yaml new.yaml");
+    assert_eq!(alone["edition-changes"], json!([format!("ping begins: {}", EditionDefault::Ping.effect())]));
+    assert_says(&alone["tasks"].to_string(), "firewall");
 }
 
 #[test]
@@ -101,5 +104,6 @@ fn only_the_new_edition_limits_the_ciphers_of_a_proxy() {
     assert_says(&plan, "intermediate-ciphers begins");
     assert_says(&plan, "reloads haproxy");
     let without_tls = site.replace("listen: 80", "https: false, listen: 80");
-    assert_eq!(run(&without_tls, "edition: 2027", "plan old.yaml new.yaml").out, "nothing to do\n");
+    let plan = run(&without_tls, "edition: 2027", "plan old.yaml new.yaml").out;
+    assert!(plan.contains("proxy-chroot begins") && !plan.contains("intermediate-ciphers"), "{plan}");
 }

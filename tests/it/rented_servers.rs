@@ -274,3 +274,42 @@ echo 'listener tcp LISTEN 0 1 *:111 *:* users:(("rpcbind",pid=2))'
         findings(&with_services)
     );
 }
+
+#[test]
+fn init_warns_of_passwords_the_clock_and_updates() {
+    let project = Project::new("");
+    let answers = [
+        (
+            "ssh",
+            "case \" $* \" in *\" -G \"*) exec echo 'hostname 203.0.113.1' ;; esac\nfor last; do :; done\nexec sh -c \"$last\"",
+        ),
+        ("id", "echo 0"),
+        ("docker", "[ $1 != version ] || echo 29.0.0"),
+        ("ip", "[ $1 != -o ] || echo '2: eth0 inet 203.0.113.1/32'"),
+        ("systemd-detect-virt", "false"),
+        ("sshd", "echo passwordauthentication $NEGLECTED"),
+        ("timedatectl", "[ $NEGLECTED = no ] || echo NTPSynchronized=no"),
+        (
+            "apt-get",
+            "[ $NEGLECTED = no ] || echo 'Inst libssl3 [1] (2 Debian-Security:13/stable-security [amd64])'",
+        ),
+    ];
+    for (program, script) in answers {
+        project.write(program, &format!("#!/bin/sh\n{script}\n"));
+        std::fs::set_permissions(project.0.path().join(program), std::fs::Permissions::from_mode(0o755))
+            .unwrap();
+    }
+    let warnings = |neglected: &str| {
+        let mut init = std::process::Command::new(env!("CARGO_BIN_EXE_rancher-gen"));
+        init.args(["init", "-", "--from", "shop-1"]).env("NEGLECTED", neglected);
+        let output =
+            init.env("PATH", format!("{}:/usr/bin:/bin", project.0.path().display())).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert_eq!(warnings("no"), "");
+    let printed = warnings("yes");
+    has(&printed, "warning: shop-1: sshd accepts passwords");
+    has(&printed, "warning: shop-1: the clock is not synchronised");
+    has(&printed, "security update: 1, such as libssl3");
+}

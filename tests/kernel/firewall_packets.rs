@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::support::lab::{Lab, document, with_peers};
+use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::lab::{Lab, document, plain, with_peers};
 use crate::support::netns::{BackEnd, answered, ask_for, exchange};
 use crate::support::tools::run;
 use crate::support::wait::eventually;
@@ -27,6 +28,7 @@ with_both_back_ends! {
     udp_broadcast_and_multicast_are_filtered
     an_open_connection_stays_open_when_its_port_is_closed
     path_mtu_discovery_works
+    the_new_edition_answers_ping_at_a_limited_rate
     a_changed_peer_list_leaves_no_gap
 }
 
@@ -258,6 +260,35 @@ fn path_mtu_discovery_works(back_end: BackEnd) {
         assert!(output.contains("mtu"), "{output}");
     }
     assert_eq!(lab.drops(), before);
+}
+
+fn the_new_edition_answers_ping_at_a_limited_rate(back_end: BackEnd) {
+    let lab = Lab::new(back_end);
+    let answers = |host: &crate::support::netns::Namespace, count: &str, to: &str| {
+        let output = host.command("ping").args(["-n", "-W1", "-c", count, "-l", count, to]).output().unwrap();
+        String::from_utf8_lossy(&output.stdout).matches("bytes from").count()
+    };
+    lab.render(&plain());
+    lab.done(&["load"]);
+    assert_eq!(answers(&lab.stranger, "1", NODE), 0);
+    let document = format!("{}\nedition: 2027\n", plain());
+    lab.render(&document);
+    lab.done(&["load"]);
+    for to in [NODE, "fd00:22::210"] {
+        assert_eq!(answers(&lab.stranger, "1", to), 1);
+        let in_a_flood = answers(&lab.stranger, "100", to);
+        assert!((15..60).contains(&in_a_flood), "{in_a_flood} answers from {to}");
+        assert_eq!(answers(&lab.far, "1", to), 1, "another source has its own limit");
+    }
+    std::fs::write(lab.folder().join("t.yaml"), document).unwrap();
+    std::fs::write(lab.folder().join("saved"), run(lab.on_node("iptables-save").args(["-t", "mangle"])))
+        .unwrap();
+    std::fs::write(lab.folder().join("addresses"), lab.node.ip("address")).unwrap();
+    let audit = rancher_gen(
+        lab.folder(),
+        &["audit", "t.yaml", "saved", "--node", "mgmt-host-1", "--interfaces", "addresses"],
+    );
+    assert_says(&audit.out, "matches the topology");
 }
 
 fn a_changed_peer_list_leaves_no_gap(back_end: BackEnd) {

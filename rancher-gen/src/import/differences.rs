@@ -120,7 +120,7 @@ fn from_plain_docker(topology: &Topology) -> Vec<String> {
     if waits_for_data(topology) {
         lines.push("a service waits if its volume or folder has gone, and does not start empty. List caches under `disposable`".to_owned());
     }
-    lines.push("the firewall drops ping, and Docker starts only if the firewall has loaded".to_owned());
+    lines.push("Docker starts only if the firewall has loaded".to_owned());
     lines
 }
 

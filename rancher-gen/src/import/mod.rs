@@ -18,6 +18,7 @@ mod secrets;
 mod servers;
 mod service;
 mod sources;
+mod upkeep;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Write as _;
@@ -28,7 +29,7 @@ use rancher_topology::prelude::{Layout, Name, Report};
 
 use self::compose::{Files, Project, Read, Value};
 use self::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
-pub use self::servers::servers;
+pub use self::servers::{servers, servers_and_warnings};
 use self::service::{Draft, Site};
 use crate::error::Error;
 

@@ -7,18 +7,27 @@ use super::Options;
 use super::addresses::is_public;
 use super::frame::{self, Built, Node, valid_name};
 use super::host::Survey;
-use super::sources;
+use super::{sources, upkeep};
 use crate::error::Error;
 use crate::exit::Exit;
+use crate::remote::on_all;
 
 /// Returns a topology file with the machines in `hosts` and no services. No host changes.
 ///
 /// # Errors
 /// Fails if a host cannot be asked.
 pub fn servers(options: &Options) -> Result<String, Error> {
+    Ok(servers_and_warnings(options)?.0)
+}
+
+/// Like [`servers`], with warnings about the upkeep of the machines.
+#[doc(hidden)]
+pub fn servers_and_warnings(options: &Options) -> Result<(String, Vec<String>), Error> {
     sources::check(options)?;
-    let (_, nodes) = sources::surveyed(options, node_name)?;
-    text(&nodes).map_err(|error| Error::said(Exit::Topology, error.to_string()))
+    let (remotes, nodes) = sources::surveyed(options, node_name)?;
+    let text = text(&nodes).map_err(|error| Error::said(Exit::Topology, error.to_string()))?;
+    let machines: Vec<_> = remotes.iter().zip(nodes.iter().map(|node| &node.name)).collect();
+    Ok((text, on_all(&machines, |(remote, name)| upkeep::warnings(remote, name)).concat()))
 }
 
 /// An alias of ssh is the name that the user knows. Providers give host names such as `debian-4gb-fsn1-2`.

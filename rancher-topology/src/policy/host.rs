@@ -11,7 +11,7 @@ use ipnet::{IpNet, Ipv4Net};
 use super::groups::{EffectiveRule, GroupRef, Member, RulePeer, SecurityPolicy};
 use crate::netfilter::InterfacePattern;
 use crate::scalar::{Name, Ports, Text, Traffic};
-use crate::topology::{SubnetId, Topology};
+use crate::topology::{EditionDefault, SubnetId, Topology};
 
 /// The host firewall policy of a pool. Its nodes are in the same groups, so they share one policy.
 #[derive(Debug, Clone)]
@@ -32,6 +32,8 @@ pub struct HostPolicy {
     pub rules: Vec<HostRule>,
     /// The virtual addresses that nodes of the pool can hold. Only rules with that destination apply to them.
     pub virtual_addresses: Vec<Ipv4Addr>,
+    /// True if echo requests pass from everywhere, up to a limit for each source.
+    pub answers_ping: bool,
     /// The `address` of each node, if some rules are private.
     pub(super) private_addresses: Vec<Ipv4Addr>,
 }
@@ -144,6 +146,8 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
                     .chain(overlays.clone().filter(|_| pool.has_docker()))
                     .collect(),
                 routed: pool.routed.clone(),
+                answers_ping: topology.has_default(EditionDefault::Ping)
+                    && EditionDefault::Ping.concerns(topology),
                 virtual_addresses: balancers().map(|(_, own)| own.address).collect(),
                 rules: rules
                     .chain(preserved.iter().map(|rule| (rule, None)))

@@ -87,7 +87,7 @@ impl HostPolicy {
             containers,
             family,
         };
-        HostAdmission { space: places.space(), permissions: self.permissions(&places) }
+        HostAdmission { space: places.space(self.answers_ping), permissions: self.permissions(&places) }
     }
 
     /// The IPv6 networks of the containers on a host with these interfaces. Link-local networks are left out.
@@ -183,7 +183,8 @@ impl Places {
         all
     }
 
-    fn space(&self) -> Vec<Known> {
+    /// Whether a ping passes its limit depends on earlier packets, so the comparison leaves it out.
+    fn space(&self, answers_ping: bool) -> Vec<Known> {
         let family = self.family;
         let one = |protocol: u8| Intervals::from_to(protocol.into(), protocol.into());
         let invalid_sources = invalid_sources(family).union(&self.local);
@@ -195,10 +196,8 @@ impl Places {
         let mut tcp = Known::from([(Field::Protocol, one(6))]);
         tcp.insert(Field::TcpFlags, opening());
         let mut icmp = Known::from([(Field::Protocol, one(family.icmp()))]);
-        icmp.insert(
-            Field::IcmpType,
-            Intervals::points(questions(family).iter().map(|kind| u128::from(*kind))),
-        );
+        let kinds = questions(family).iter().filter(|kind| !(answers_ping && **kind == echo_request(family)));
+        icmp.insert(Field::IcmpType, Intervals::points(kinds.map(|kind| u128::from(*kind))));
         let others = Intervals::from_to(0, 255).difference(&one(6).union(&one(family.icmp())));
         let others = Known::from([(Field::Protocol, others)]);
         let here = self.local.union(&self.containers);
@@ -233,6 +232,13 @@ pub(crate) fn of_traffic(traffic: Traffic, family: Family) -> Known {
             let range = Intervals::from_to(ports.range.first().into(), ports.range.last().into());
             Known::from([protocol(number), (Field::DestinationPort, range)])
         }
+    }
+}
+
+const fn echo_request(family: Family) -> u8 {
+    match family {
+        Family::V4 => 8,
+        Family::V6 => 128,
     }
 }
 

@@ -1,7 +1,7 @@
 //! The defaults that an edition has changed. Code asks for such a default by its name, and never compares editions.
 
 use super::{Known, Topology};
-use crate::document::{Deploy, Edition, LoadBalancerKind};
+use crate::document::{Deploy, Edition, LoadBalancerKind, Provider};
 use crate::scalar::Distribution;
 
 /// A default that would change a running node or resource, so that only files of a later edition have it.
@@ -19,6 +19,10 @@ pub enum EditionDefault {
     IntermediateCiphers,
     /// A host process with a `user` can bind its ports below 1024.
     LowPorts,
+    /// HAProxy's workers see only an empty folder.
+    ProxyChroot,
+    /// Outside AWS, the host firewall allows ping from everywhere, at a limited rate.
+    Ping,
 }
 
 impl EditionDefault {
@@ -29,6 +33,8 @@ impl EditionDefault {
         Self::FixedRulePriorities,
         Self::IntermediateCiphers,
         Self::LowPorts,
+        Self::ProxyChroot,
+        Self::Ping,
     ];
 
     /// Returns the first edition that has this default.
@@ -39,7 +45,9 @@ impl EditionDefault {
             | Self::UnitScripts
             | Self::FixedRulePriorities
             | Self::IntermediateCiphers
-            | Self::LowPorts => Edition::E2027,
+            | Self::LowPorts
+            | Self::ProxyChroot
+            | Self::Ping => Edition::E2027,
         }
     }
 
@@ -52,6 +60,8 @@ impl EditionDefault {
             Self::FixedRulePriorities => "fixed-rule-priorities",
             Self::IntermediateCiphers => "intermediate-ciphers",
             Self::LowPorts => "low-ports",
+            Self::ProxyChroot => "proxy-chroot",
+            Self::Ping => "ping",
         }
     }
 
@@ -70,6 +80,8 @@ impl EditionDefault {
                 "the proxy refuses clients that lack the ciphers of Mozilla's intermediate profile"
             }
             Self::LowPorts => "a host process with a `user` can bind its ports below 1024",
+            Self::ProxyChroot => "the proxy cannot read the node's files once it has started",
+            Self::Ping => "the nodes answer ping from everywhere, at a limited rate",
         }
     }
 
@@ -96,6 +108,8 @@ impl EditionDefault {
             Self::LowPorts => {
                 topology.services.iter().any(|service| topology.low_port_without_root(service).is_some())
             }
+            Self::ProxyChroot => topology.haproxies().next().is_some(),
+            Self::Ping => *topology.network.provider != Provider::Aws && !topology.nodes.is_empty(),
         }
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct Application {
 }
 
 pub(super) struct Lab {
-    _haproxy: Running,
+    haproxy: Running,
     pub(super) project: Project,
     pub(super) application: Arc<Application>,
     pub(super) switch: Namespace,
@@ -83,7 +83,7 @@ impl Lab {
             assert!(!log.contains(": config :"), "{log}");
             client.inside(|| TcpStream::connect("10.0.0.2:80").is_ok())
         });
-        Self { _haproxy: haproxy, project, application, switch, client, nodes: [a, b] }
+        Self { haproxy, project, application, switch, client, nodes: [a, b] }
     }
 
     /// Returns what curl prints, with the headers. By default it is the stranger at 10.0.0.8.
@@ -92,6 +92,11 @@ impl Lab {
         curl.args(["-sikm120", "--noproxy", "*"]).args(words.split(' ').map(|word| word.replace('␣', " ")));
         curl.args(["--connect-to", "::10.0.0.2:"]).current_dir(self.project.0.path());
         String::from_utf8_lossy(&curl.output().unwrap().stdout).into_owned()
+    }
+
+    /// Returns the folder that HAProxy sees as `/`.
+    pub(super) fn root_of_proxy(&self) -> std::path::PathBuf {
+        fs::read_link(format!("/proc/{}/root", self.haproxy.0.id())).unwrap()
     }
 
     pub(super) fn log(&self) -> String {

@@ -15,6 +15,7 @@ use crate::support::wait::eventually;
 
 const ONE: &str = r#"
 name: shop
+edition: 2027
 acme: https://198.51.100.250:14000/dir
 nodes:
   app:
@@ -32,6 +33,7 @@ services:
 
 const THREE: &str = r#"
 name: shop
+edition: 2027
 acme: https://198.51.100.250:14000/dir
 nodes:
   app:

@@ -60,7 +60,7 @@ fn a_process_with_a_replaced_program_needs_a_reboot() {
         &[
             (
                 "maps r-xp '/usr/bin/postgres (deleted)'",
-                "…db still runs the earlier /usr/bin/postgres…reboot",
+                "…db still runs the earlier /usr/bin/postgres…\nreboot",
             ),
             ("maps r-xp /usr/bin/postgres", ""),
             ("maps r--p '/usr/lib/locale/locale-archive (deleted)'", ""),

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::Failure;
 use rancher_gen::exit::Exit;
-use rancher_gen::import::servers;
+use rancher_gen::import::servers_and_warnings;
 use rancher_gen::template::built_in_file;
 
 /// The topology to start from.
@@ -50,7 +50,11 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     } else if args.from.is_empty() {
         built_in_file(STARTER).to_owned()
     } else {
-        servers(&args.login.options(&args.from))?
+        let (text, warnings) = servers_and_warnings(&args.login.options(&args.from))?;
+        for warning in warnings {
+            super::tell(&format!("warning: {warning}\n"));
+        }
+        text
     };
     if args.path == Path::new("-") {
         super::print(&text)?;

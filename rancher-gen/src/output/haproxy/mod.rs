@@ -36,6 +36,7 @@ struct Node {
     header_room: usize,
     uses_second_ports: bool,
     limits_ciphers: bool,
+    chroot: Option<&'static str>,
     kubernetes: Option<Server>,
 }
 
@@ -149,6 +150,8 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
         limits_ciphers: topology.has_default(EditionDefault::IntermediateCiphers)
             && EditionDefault::IntermediateCiphers.concerns(topology),
+        // Each distribution's package creates this folder.
+        chroot: topology.has_default(EditionDefault::ProxyChroot).then_some("/var/lib/haproxy"),
         header_room: header_room(topology, node),
         uses_second_ports: super::second_ports::are_known_to(cx.templates),
         routers,

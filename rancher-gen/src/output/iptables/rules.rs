@@ -15,6 +15,7 @@ use crate::template::{Piece, Raw};
 pub(super) struct Rules<'c> {
     node: String,
     has_engine: bool,
+    answers_ping: bool,
     /// The external interfaces, or `+` for all except `guests`.
     interfaces: Vec<Raw>,
     /// Loopback and the bridges of guests, if the topology names no interfaces.
@@ -71,6 +72,7 @@ pub(super) fn view<'c>(
     Ok(Rules {
         node: node.name.to_string(),
         has_engine,
+        answers_ping: host.answers_ping,
         interfaces,
         guests,
         container_networks: networks(&host.container_networks),

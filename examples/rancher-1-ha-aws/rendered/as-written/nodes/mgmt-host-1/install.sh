@@ -5610,25 +5610,30 @@ visit_sites() { # REQUESTS
 }
 
 # --- the upkeep of the operating system ------------------------------------------------------------------------------
-# Owns the answers about sshd, the clock, waiting updates, and processes that run replaced files.
+# Owns the answers about sshd, the clock, waiting updates, and processes that run replaced files. `init --from` also runs this file.
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
-# Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
-public_port_with_passwords() {
-    local settings key port
+sshd_accepts_passwords() {
+    local settings
     settings=$'\n'$(sshd -T 2>/dev/null)$'\n'
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
     [[ $settings == *$'\npasswordauthentication yes\n'* ||
         ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
     # A password as the second factor is no way in.
-    if [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]; then return 1; fi
+    ! [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]
+}
+
+# Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
+public_port_with_passwords() {
+    local key port
+    sshd_accepts_passwords || return 1
     while read -r key port; do
         if [ "$key" = port ] && grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then
             echo "$port"
             return 0
         fi
-    done <<<"$settings"
+    done < <(sshd -T 2>/dev/null)
     return 1
 }
 
