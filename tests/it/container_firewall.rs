@@ -61,7 +61,7 @@ fn reach_names_the_missing_entry_and_only_enforce_blocks() {
             "{question}\n{reported}"
         );
         if let Some(entry) = missing {
-            assert_says(&enforced, &format!("- {entry}"));
+            assert_says(&enforced, &format!("- \"{entry}\""));
         }
     }
 }

@@ -41,7 +41,7 @@ struct Node(Project);
 impl Node {
     fn new() -> Self {
         let node = Self(Project::new(""));
-        let ipset = "if [ $1 = save ]; then cat kernel; else cat >deleted && : >kernel; fi";
+        let ipset = "case $1 in save) cat kernel ;; flush) : >kernel ;; *) cat >deleted && : >kernel ;; esac";
         for (name, script) in [("ip", "echo '3: docker0 inet 172.17.0.1/16'"), ("ipset", ipset)] {
             node.0.write(name, &format!("#!/bin/sh\n{script}\n"));
             fs::set_permissions(node.0.0.path().join(name), fs::Permissions::from_mode(0o755)).unwrap();
@@ -109,6 +109,28 @@ fn a_crawler_pushes_no_rare_connection_out_of_the_record() {
     assert_eq!(node.entries(), ["internet:443", "internet:587"]);
     assert_eq!(fs::read_to_string(node.0.0.path().join("undeclared")).unwrap().lines().count(), 21);
     assert_eq!(fs::read_to_string(node.0.0.path().join("deleted")).unwrap().matches("del ").count(), 5000);
+}
+
+#[test]
+fn the_kernel_keeps_the_connections_of_a_service_that_is_not_installed_yet() {
+    let node = Node::new();
+    node.record(&["198.51.100.80,tcp:587".to_owned()]);
+    node.0.write("t.yaml", &SHOP.replace("  worker:", "  # worker:"));
+    node.0.run("render t.yaml --out r");
+    node.traffic("collect");
+    node.declare("");
+    assert_eq!(node.entries(), ["internet:587"]);
+}
+
+#[test]
+fn an_operator_empties_the_record() {
+    let node = Node::new();
+    node.record(&["198.51.100.80,tcp:587".to_owned()]);
+    node.traffic("collect");
+    node.record(&["198.51.100.80,tcp:25".to_owned()]);
+    assert_eq!(node.entries().len(), 2);
+    node.traffic("forget");
+    assert_eq!(node.entries(), [""; 0]);
 }
 
 #[test]

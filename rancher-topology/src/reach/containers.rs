@@ -147,7 +147,8 @@ impl Reach<'_> {
                 .then(|| "name the server under `endpoints`, and add it to `traffic-to`".to_owned()),
             change: entry.map(|entry| Change {
                 to: format!("`traffic-to` of service `{name}`"),
-                line: format!("- {entry}"),
+                // A missing rule of the node can ask for the same line, which is then printed once.
+                line: format!("- \"{entry}\""),
                 with: Vec::new(),
                 place: Some(topology[id].span),
             }),

@@ -16,7 +16,7 @@ describe_undeclared() { # VERB SERVICE ENTRY DESTINATION
 }
 
 check_traffic() {
-    local mode seen service entry destination now verb='has connected to' text count=0
+    local mode seen service entry destination now verb='has tried to reach' text count=0
     mode=$(container_firewall_of "$ETC")
     if [ -z "$mode" ]; then return; fi
     if [ "$mode" = enforce ]; then verb='was blocked from'; fi
@@ -39,14 +39,16 @@ check_traffic() {
     fi
 }
 
-# A blocked connection only times out, so the application's log rarely names it.
-explain_blocked_connections() {
-    local seen service entry destination now
+# A blocked connection only times out, so the application's log rarely names it. If the failed services have none, the
+# cause can be one that they call, or whose network they share.
+explain_blocked_connections() { # FAILED...
+    local failed=" $* " seen service entry destination now line own='' others=''
     if [ "$(container_firewall_of "$HERE")" != enforce ]; then return; fi
     printf -v now '%(%s)T' -1
     while IFS=$TAB read -r seen service entry destination; do
-        if [ "$((now - seen))" -lt "$ALERT_SECONDS" ]; then
-            echo "install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"
-        fi
-    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+        if [ "$((now - seen))" -ge "$ALERT_SECONDS" ]; then break; fi
+        line="install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"$'\n'
+        if [[ $failed == *" $service "* ]]; then own+=$line; else others+=$line; fi
+    done < <(undeclared_connections "$HERE" | sort -s -k1,1nr)
+    sed -n "1,${MOST_UNDECLARED_LINES}p" < <(printf %s "${own:-$others}")
 }

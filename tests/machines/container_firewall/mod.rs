@@ -76,11 +76,11 @@ fn adoption(site: &mut Site) {
     eventually("the health", || site.cluster.rancher_gen("status").output().unwrap().status.success());
     let status = site.cluster.ends_with(0, "status").split_whitespace().collect::<Vec<_>>().join(" ");
     for entry in
-        ["tool: \"store:80\"", "tool: \"web:80\"", "tool: \"n:22\"", "tool has connected to 10.50.1.99:25"]
+        ["tool: \"store:80\"", "tool: \"web:80\"", "tool: \"n:22\"", "tool has tried to reach 10.50.1.99:25"]
     {
         assert_says(&status, entry);
     }
-    assert_eq!(status.matches("has connected to").count(), 4, "{status}");
+    assert_eq!(status.matches("has tried to reach").count(), 4, "{status}");
 
     let before = containers(site);
     let enforcing = file(site, "1", "enforce", "store");

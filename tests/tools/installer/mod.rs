@@ -15,6 +15,7 @@ mod problems;
 mod promises;
 mod structure;
 mod syntax;
+mod traffic;
 mod upkeep;
 mod versions;
 

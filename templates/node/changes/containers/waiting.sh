@@ -95,7 +95,7 @@ wait_until_healthy() { # CONTAINERS
         if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
     done
     for name in "${bad[@]}"; do explain "${name%%: *}" "${name#*: }" >&2; done # never empty
-    explain_blocked_connections >&2
+    explain_blocked_connections "${bad[@]%%: *}" >&2 # never empty
     advise
 }
 

@@ -56,9 +56,9 @@ check_container_firewall() {
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
-        lines+=$'\n'"  $(describe_undeclared 'has connected to' "$service" "$entry" "$destination")"
+        lines+=$'\n'"  $(describe_undeclared 'has tried to reach' "$service" "$entry" "$destination")"
     done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
     if [ -n "$lines" ] && refuses undeclared-traffic; then
-        die "nothing was changed, because \`container-firewall: enforce\` would block connections that were in use:$lines"$'\n'"To block them: --accept undeclared-traffic"
+        die "nothing was changed, because \`container-firewall: enforce\` would block connections that containers have tried:$lines"$'\n'"To block them: --accept undeclared-traffic"
     fi
 }

@@ -108,7 +108,7 @@ start_job() { # JOB
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
     job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
     explain_dependencies "$unit"
-    explain_blocked_connections >&2
+    explain_blocked_connections "$1" >&2
     die "the job $1 $ending"
 }
 

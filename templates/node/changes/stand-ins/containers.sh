@@ -92,7 +92,7 @@ give_up_stand_in() { # CONTAINER REASON
         echo "install.sh: the last lines of the new $1:" >&2
         printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
     fi
-    explain_blocked_connections >&2
+    explain_blocked_connections "$1" >&2
     end_stand_in "$1"
     die "the new version of $1 $2. The old container was not changed, and has all clients"
 }

@@ -7227,7 +7227,7 @@ describe_undeclared() { # VERB SERVICE ENTRY DESTINATION
 }
 
 check_traffic() {
-    local mode seen service entry destination now verb='has connected to' text count=0
+    local mode seen service entry destination now verb='has tried to reach' text count=0
     mode=$(container_firewall_of "$ETC")
     if [ -z "$mode" ]; then return; fi
     if [ "$mode" = enforce ]; then verb='was blocked from'; fi
@@ -7250,16 +7250,18 @@ check_traffic() {
     fi
 }
 
-# A blocked connection only times out, so the application's log rarely names it.
-explain_blocked_connections() {
-    local seen service entry destination now
+# A blocked connection only times out, so the application's log rarely names it. If the failed services have none, the
+# cause can be one that they call, or whose network they share.
+explain_blocked_connections() { # FAILED...
+    local failed=" $* " seen service entry destination now line own='' others=''
     if [ "$(container_firewall_of "$HERE")" != enforce ]; then return; fi
     printf -v now '%(%s)T' -1
     while IFS=$TAB read -r seen service entry destination; do
-        if [ "$((now - seen))" -lt "$ALERT_SECONDS" ]; then
-            echo "install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"
-        fi
-    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+        if [ "$((now - seen))" -ge "$ALERT_SECONDS" ]; then break; fi
+        line="install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"$'\n'
+        if [[ $failed == *" $service "* ]]; then own+=$line; else others+=$line; fi
+    done < <(undeclared_connections "$HERE" | sort -s -k1,1nr)
+    sed -n "1,${MOST_UNDECLARED_LINES}p" < <(printf %s "${own:-$others}")
 }
 
 # --- the upkeep of the operating system ------------------------------------------------------------------------------
@@ -8467,7 +8469,7 @@ wait_until_healthy() { # CONTAINERS
         if [ "$SECONDS" -le "$((begin + 1))" ]; then sleep 0.3; else sleep 1; fi
     done
     for name in "${bad[@]}"; do explain "${name%%: *}" "${name#*: }" >&2; done # never empty
-    explain_blocked_connections >&2
+    explain_blocked_connections "${bad[@]%%: *}" >&2 # never empty
     advise
 }
 
@@ -9644,10 +9646,10 @@ check_container_firewall() {
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
-        lines+=$'\n'"  $(describe_undeclared 'has connected to' "$service" "$entry" "$destination")"
+        lines+=$'\n'"  $(describe_undeclared 'has tried to reach' "$service" "$entry" "$destination")"
     done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
     if [ -n "$lines" ] && refuses undeclared-traffic; then
-        die "nothing was changed, because \`container-firewall: enforce\` would block connections that were in use:$lines"$'\n'"To block them: --accept undeclared-traffic"
+        die "nothing was changed, because \`container-firewall: enforce\` would block connections that containers have tried:$lines"$'\n'"To block them: --accept undeclared-traffic"
     fi
 }
 
@@ -10495,7 +10497,7 @@ start_job() { # JOB
     echo "install.sh: the last lines of \`journalctl -u $unit\`:" >&2
     job_log "$1" 20 --since "$since" | sed 's/^/    /' >&2
     explain_dependencies "$unit"
-    explain_blocked_connections >&2
+    explain_blocked_connections "$1" >&2
     die "the job $1 $ending"
 }
 
@@ -11594,7 +11596,7 @@ give_up_stand_in() { # CONTAINER REASON
         echo "install.sh: the last lines of the new $1:" >&2
         printf %s "$lines" | without_secrets | sed 's/^/    /' >&2
     fi
-    explain_blocked_connections >&2
+    explain_blocked_connections "$1" >&2
     end_stand_in "$1"
     die "the new version of $1 $2. The old container was not changed, and has all clients"
 }

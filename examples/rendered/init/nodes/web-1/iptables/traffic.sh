@@ -3,6 +3,7 @@
 # Rendered by rancher-gen, the same on every node.
 #
 #   traffic.sh undeclared   print each missing `traffic-to` entry: LAST SEEN, SERVICE, ENTRY and DESTINATION, with tabs
+#   traffic.sh forget       empty the record, for example after you have tried blocked connections by hand
 #   traffic.sh collect      move the kernel's record to the disk, without the connections that are declared now
 #   traffic.sh add          add the missing names to the containers' /etc/hosts
 #   traffic.sh update       the same, and change the addresses of the others
@@ -112,10 +113,9 @@ follow_sites() {
 
 # --- the record ---------------------------------------------------------------------------------------------------
 
-# Reads the table, and then the lines `local ADDRESS`, `add SET ENTRY` of ipset, and those of the record.
-# Prints the undeclared ones like the record, with ENTRY and DESTINATION as further fields.
+# The start of an awk program whose first file is the table.
 # shellcheck disable=SC2016
-JUDGE='
+READ_TABLE='
 function number(address,    bytes) {
     split(address, bytes, "[./]")
     return ((bytes[1] * 256 + bytes[2]) * 256 + bytes[3]) * 256 + bytes[4]
@@ -132,6 +132,19 @@ function find(kind, field, address,    position) {
     }
     return 0
 }
+NR == FNR {
+    rows[$1, ++count[$1]] = $0
+    if ($1 == "this") this_node = $2
+    if ($1 == "network") services[$3] = 1
+    if ($1 == "node") pool_of[$3] = $4
+    next
+}
+'
+
+# Reads the lines `local ADDRESS`, `add SET ENTRY` of ipset, and those of the record.
+# Prints the undeclared ones like the record, with ENTRY and DESTINATION as further fields.
+# shellcheck disable=SC2016
+JUDGE=$READ_TABLE'
 function has_port(field) { return row[field] == protocol && row[field + 1] <= port + 0 && port + 0 <= row[field + 2] }
 function is_declared(    position, is_outside, is_public, to) {
     is_outside = !is_local && !find("inside", 2, address)
@@ -173,13 +186,6 @@ function judge(seen) {
     if (!(service in services) || seen < now - kept_seconds || is_declared()) return
     print seen, service, address, protocol, port, entry()
 }
-NR == FNR {
-    rows[$1, ++count[$1]] = $0
-    if ($1 == "this") this_node = $2
-    if ($1 == "network") services[$3] = 1
-    if ($1 == "node") pool_of[$3] = $4
-    next
-}
 $1 == "local" { local_addresses[$2] = 1 }
 $1 == "add" && split($3, parts, "[,:]") == 4 && find("network", 2, parts[4]) {
     service = row[3]; address = parts[1]
@@ -211,10 +217,10 @@ print_undeclared() {
         !seen[$2, $6 == "-" ? destination : $6]++ { print $1, $2, $6, destination }' | sort -t$'\t' -k2,4
 }
 
-# The kernel forgets an entry only when the disk has it.
+# The kernel forgets an entry only when the disk has it. That of a new service waits there until its table is installed.
 collect() {
     local entries record
-    entries=$(kernel_entries)
+    entries=$(kernel_entries | awk "$READ_TABLE"'split($3, parts, "[,:]") != 4 || find("network", 2, parts[4])' "$TABLE" -)
     if [ -z "$entries" ] && [ ! -s "$RECORD" ]; then return 0; fi
     record=$(judge "$entries" | cut -d' ' -f1-5)
     if [ "$record" != "$(cat "$RECORD" 2>/dev/null)" ]; then
@@ -223,10 +229,13 @@ collect() {
     if [ -n "$entries" ]; then echo "${entries//add $KERNEL_RECORD/del $KERNEL_RECORD}" | ipset -exist restore; fi
 }
 
+forget() { ipset flush "$KERNEL_RECORD" && rm -f "$RECORD"; }
+
 case ${1-} in
 undeclared) print_undeclared ;;
+forget) forget ;;
 collect) collect ;;
 add | update | prune) write_hosts "$1" ;;
 follow) follow_sites ;;
-*) sed -n '5,10s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
+*) sed -n '5,11s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
 esac
