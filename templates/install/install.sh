@@ -41,10 +41,10 @@
 #       missing-mount            a read-only mount is missing, and becomes an empty folder
 #       port-in-use              another program holds a port that a service needs
 #       leased-address           flannel can take the virtual address of Kubernetes
-#       undeclared-traffic       recorded connections of containers are blocked
 #       backup-differs           restored data differs from the facts of its dump
 #       failed-statements        a restore leaves out the statements of a dump that fail
 #       backup-password          the nodes get a password that does not open the backups
+#       undeclared-traffic       recorded connections of containers are blocked
 #   --force                      accept all of the above up to stopped-server
 #   --any-host                   do not check that this is the right host
 #   --root DIR                   install the files below DIR, enable the units there and start nothing: for images

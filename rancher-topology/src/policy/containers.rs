@@ -127,11 +127,7 @@ pub fn container_rules(
     }
     rules.add_name_servers();
     if topology.pool_of(node).access.as_ref().is_some_and(|access| access.containers) {
-        rules.add_networks(
-            vec![AWS_METADATA.into()],
-            PortNumber::saturating(80).tcp(),
-            "the role of the node",
-        );
+        rules.add_networks([AWS_METADATA.into()], PortNumber::saturating(80).tcp(), "the role of the node");
     }
 
     let mut rules = rules.rules;
@@ -159,7 +155,8 @@ impl RuleList<'_> {
         self.rules.push(ContainerRule { destination, ports, purpose: purpose.to_owned() });
     }
 
-    fn add_networks(&mut self, networks: Vec<Ipv4Net>, ports: Ports, purpose: &str) {
+    fn add_networks(&mut self, networks: impl IntoIterator<Item = Ipv4Net>, ports: Ports, purpose: &str) {
+        let networks: Vec<_> = networks.into_iter().collect();
         if !networks.is_empty() {
             self.add(ContainerDestination::Networks(Ipv4Net::aggregate(&networks)), ports, purpose);
         }
@@ -176,22 +173,15 @@ impl RuleList<'_> {
         }
         if scope != Scope::OwnNode {
             let others = nodes.iter().filter(|node| **node != self.node);
-            self.add_networks(
-                others.flat_map(|node| addresses_of_node(self.topology, *node)).collect(),
-                ports,
-                purpose,
-            );
+            let addresses: Vec<_> = others.flat_map(|node| addresses_of_node(self.topology, *node)).collect();
+            self.add_networks(addresses, ports, purpose);
         }
     }
 
     /// Outside AWS, the file does not say where a database or a load balancer without nodes runs.
     fn add_subnets(&mut self, subnets: &[SubnetId], ports: Ports, purpose: &str) {
         if *self.topology.network.provider == Provider::Aws {
-            self.add_networks(
-                subnets.iter().map(|subnet| self.topology[*subnet].cidr).collect(),
-                ports,
-                purpose,
-            );
+            self.add_networks(subnets.iter().map(|subnet| self.topology[*subnet].cidr), ports, purpose);
         } else {
             self.add(ContainerDestination::Outside, ports, purpose);
         }
@@ -204,7 +194,7 @@ impl RuleList<'_> {
         match (&flow.route, flow.server) {
             (Route::Loopback | Route::Overlay(_), _) => {}
             (Route::Balanced { balancer, listen, .. }, _) => {
-                self.add_balancer(*balancer, Scope::EveryNode, with_port(*listen))
+                self.add_balancer(*balancer, Scope::EveryNode, with_port(*listen));
             }
             (Route::Tunnels(mesh), FlowEndpoint::Service(server)) => {
                 let ports = with_port(topology[*mesh].published);
@@ -213,10 +203,10 @@ impl RuleList<'_> {
             (_, FlowEndpoint::Service(server)) => self.add_service(server, flow),
             (_, FlowEndpoint::LoadBalancer(id)) => self.add_balancer(id, flow.scope, flow.ports),
             (_, FlowEndpoint::Pool(id)) => {
-                self.add_nodes(&topology[id].nodes, flow.scope, flow.ports, purpose)
+                self.add_nodes(&topology[id].nodes, flow.scope, flow.ports, purpose);
             }
             (_, FlowEndpoint::Database(id)) => match fixed_address(topology, id) {
-                Some(address) => self.add_networks(vec![address.into()], flow.ports, purpose),
+                Some(address) => self.add_networks([address.into()], flow.ports, purpose),
                 None => self.add_subnets(&topology[id].subnets, flow.ports, purpose),
             },
             (_, FlowEndpoint::Internet) => self.add(ContainerDestination::Internet, flow.ports, purpose),
@@ -257,7 +247,7 @@ impl RuleList<'_> {
     fn add_balancer(&mut self, id: LoadBalancerId, scope: Scope, ports: Ports) {
         let balancer = &self.topology[id];
         if let Some(address) = balancer.virtual_address() {
-            self.add_networks(vec![address.into()], ports, &balancer.name);
+            self.add_networks([address.into()], ports, &balancer.name);
         } else if balancer.haproxy.is_some() {
             self.add_nodes(balancer.listening_nodes(), scope, ports, &balancer.name);
         } else if *balancer.scheme == Scheme::InternetFacing {
@@ -275,7 +265,7 @@ impl RuleList<'_> {
             written.flat_map(|word| word.parse::<Ipv4Addr>()).map(Ipv4Net::from).collect();
         for protocol in [Protocol::Udp, Protocol::Tcp] {
             self.add_networks(
-                servers.clone(),
+                servers.iter().copied(),
                 Ports { protocol, range: PortNumber::saturating(53).range() },
                 "dns",
             );

@@ -43,14 +43,6 @@ pub enum Unchecked {
         /// The names of the clients.
         clients: Vec<String>,
     },
-    /// A service starts first without a second port, so its two containers share one port for a while.
-    #[non_exhaustive]
-    NoSecondPort {
-        /// The service.
-        service: Name,
-        /// The reason why it has no second port.
-        reason: ReplacementReason,
-    },
     /// This service starts first, while its proxies still have their earlier settings for it.
     ProxyChanges(Name),
     /// A site goes into maintenance, or gets fewer `clients`, fewer users or its first password.
@@ -60,6 +52,14 @@ pub enum Unchecked {
         site: String,
         /// Its new restrictions, such as `only for office`.
         restrictions: Vec<String>,
+    },
+    /// A service starts first without a second port, so its two containers share one port for a while.
+    #[non_exhaustive]
+    NoSecondPort {
+        /// The service.
+        service: Name,
+        /// The reason why it has no second port.
+        reason: ReplacementReason,
     },
 }
 

@@ -172,7 +172,6 @@ fn agree(system: System, seeds: std::ops::Range<u64>) {
             *counts.entry(verdict).or_default() += count;
         }
     }
-    eprintln!("{counts:?}");
     let certain = counts[&Verdict::Yes] + counts[&Verdict::No];
     assert!(counts.get(&Verdict::Possible).is_none_or(|possible| possible * 5 < certain), "{counts:?}");
 }

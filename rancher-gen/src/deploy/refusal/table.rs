@@ -227,11 +227,6 @@ refusals! {
         cause: "A new server of Kubernetes with a virtual address has its own address from DHCP.",
         acceptance: Acceptance::Node("flannel can take the virtual address of Kubernetes")
     },
-    UndeclaredTraffic {
-        id: "undeclared-traffic",
-        cause: "[`container-firewall: enforce`](container-firewall.md) would block a connection that a node has recorded.",
-        acceptance: Acceptance::Node("recorded connections of containers are blocked")
-    },
     BackupDiffers {
         id: "backup-differs",
         cause: "Restored data differs from the facts of its dump.",
@@ -326,6 +321,11 @@ refusals! {
         id: "lost-majority",
         cause: "Most members of a database are gone, and it can be [rebuilt from the last one](postgresql.md#two-servers-are-gone).",
         acceptance: Acceptance::Planner("a database is rebuilt from its last member, and its former members must never start again")
+    },
+    UndeclaredTraffic {
+        id: "undeclared-traffic",
+        cause: "[`container-firewall: enforce`](container-firewall.md) would block a connection that a node has recorded.",
+        acceptance: Acceptance::Node("recorded connections of containers are blocked")
     },
 }
 
