@@ -277,10 +277,7 @@ impl Trial {
     }
 
     pub(super) fn ask_internet_with(&self, words: &[&str], input: &[u8]) -> Result<String, Failure> {
-        docker::run_with_input(
-            &[&["exec", "--interactive", &self.internet(), INTERNET_SCRIPT], words].concat(),
-            input,
-        )
+        docker::exec_with_input(&self.internet(), &[&[INTERNET_SCRIPT], words].concat(), input)
     }
 
     /// Returns a file of the volume. A missing one is empty.
@@ -293,8 +290,8 @@ impl Trial {
         let archive = archive_of(files).map_err(|error| Failure::io("the trial's settings", &error))?;
         // The browser's requests wait while DNS restarts. A change of the script itself would outdate every existing trial.
         let script = r#"pkill -STOP tinyproxy; trap 'pkill -CONT tinyproxy || true' EXIT; "$0" configure"#;
-        let words = ["exec", "--interactive", &self.internet(), "bash", "-c", script, INTERNET_SCRIPT];
-        docker::run_with_input(&words, &archive).map(drop)
+        docker::exec_with_input(&self.internet(), &["bash", "-c", script, INTERNET_SCRIPT], &archive)
+            .map(drop)
     }
 }
 

@@ -33,8 +33,12 @@ pub(super) fn run(arguments: &[&str]) -> Result<String, Failure> {
     finish(command(arguments).stdout(Stdio::piped()), &[])
 }
 
-pub(super) fn run_with_input(arguments: &[&str], input: &[u8]) -> Result<String, Failure> {
-    finish(command(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()), input)
+/// Runs a program in a container. `docker exec` can lose the end of its input, for which the program would wait
+/// forever, so `head` ends the input there.
+pub(super) fn exec_with_input(container: &str, program: &[&str], input: &[u8]) -> Result<String, Failure> {
+    let script = format!(r#"head -c {} | "$@""#, input.len());
+    let arguments = [&["exec", "--interactive", container, "sh", "-c", &script, "sh"], program].concat();
+    finish(command(&arguments).stdin(Stdio::piped()).stdout(Stdio::piped()), input)
 }
 
 /// Lets the user watch. The standard output is left to the results of our commands.
