@@ -36,8 +36,11 @@ exec /nginx -c /nginx.conf
 "#;
 
 /// Each node is a cluster of its own, and has this key.
-const NODES: [(&str, &str, &str); 2] =
-    [("shared", "10.50.1.11", ""), ("filtered", "10.50.1.12", "container-firewall: enforce\n")];
+const NODES: [(&str, &str, &str); 3] = [
+    ("shared", "10.50.1.11", ""),
+    ("filtered", "10.50.1.12", "container-firewall: enforce\n"),
+    ("routed", "10.50.1.13", "container-firewall: enforce\n"),
+];
 const ROUNDS: usize = 9;
 
 fn main() {
@@ -53,20 +56,27 @@ fn main() {
         feed(&mut cluster.machines[node].command(&build), SERVER);
         cluster.deploy(&(TOPOLOGY.replace("NODE", node).replace("ADDRESS", address) + key), "");
     }
+    // What remains without our chains is the cost of two networks.
+    cluster.run("routed", "systemctl stop rancher-gen-guard@node.timer rancher-gen-guard@node && iptables -t mangle -D PREROUTING -j RANCHER-GEN");
 
-    println!("| connections | shared bridge | `container-firewall` | ratio |\n| --- | ---: | ---: | ---: |");
+    println!("| connections | shared bridge | `container-firewall` | ratio | ratio without its chains |");
+    println!("| --- | ---: | ---: | ---: | ---: |");
     for (title, header) in [("kept open", "keep-alive"), ("one for each request", "close")] {
-        let mut rates: [Vec<f64>; 2] = Default::default();
+        let mut rates: [Vec<f64>; 3] = Default::default();
         for _ in 0..ROUNDS {
             for ((node, ..), rates) in NODES.iter().zip(&mut rates) {
                 rates.push(requests_per_second(&cluster, node, header));
             }
         }
-        let [shared, filtered] = rates.map(|mut rates| {
+        let [shared, filtered, routed] = rates.map(|mut rates| {
             rates.sort_by(f64::total_cmp);
             rates[ROUNDS / 2]
         });
-        println!("| {title} | {shared:.0} | {filtered:.0} | {:.2} |", filtered / shared);
+        println!(
+            "| {title} | {shared:.0} | {filtered:.0} | {:.2} | {:.2} |",
+            filtered / shared,
+            routed / shared
+        );
     }
 }
 
