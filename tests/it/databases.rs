@@ -187,6 +187,8 @@ fn nodes_install_a_client_that_every_release_has_and_wait_for_apt() {
     for script in ["terraform/setup.sh", "terraform/node.sh", "nodes/web-1/install.sh"] {
         let calls = file(&tree, script)
             .lines()
+            // A simulation takes no lock.
+            .filter(|line| !line.contains("apt-get -s "))
             .filter(|line| line.contains("apt-get -") || line.contains("apt-get update"));
         assert_eq!(calls.count(), 1, "only the function apt_get calls apt-get in {script}");
     }

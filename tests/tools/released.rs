@@ -229,6 +229,7 @@ fn files_of_0_1_5_keep_their_host_ports_and_the_definitions_of_their_containers(
 /// `install.sh` restarts or reloads a host process if these digests change.
 ///
 /// A database with `placement` reloads for its monitor, and its setup job runs again. `database::released` shows that on machines.
+/// A proxy with `acme.sh` reloads for that script, so its other files are compared instead.
 #[test]
 fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
@@ -237,7 +238,11 @@ fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
         V0_1_5.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
         rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
-            let search = "grep -rE --include=settings '^(definition|contents)' nodes | grep -v -e /db/settings:contents -e /db-setup/ | sort";
+            let search = r#"{
+                grep -rE --include=settings '^(definition|contents)' nodes |
+                    grep -v -e /db/settings:contents -e /db-setup/ -e /haproxy/settings:contents
+                find nodes -path '*/processes/haproxy/files/*' -type f ! -name acme.sh -exec sha256sum {} +
+            } | sort"#;
             tools::run(program("sh").args(["-c", search]).current_dir(folder.path().join(tree)))
         });
         assert_eq!(after, before, "{file}");

@@ -42,13 +42,13 @@ check_traffic() {
 # A blocked connection only times out, so the application's log rarely names it. If the failed services have none, the
 # cause can be one that they call, or whose network they share.
 explain_blocked_connections() { # FAILED...
-    local failed=" $* " seen service entry destination now line own='' others=''
+    local failed=" $* " seen service entry destination now line of_failed='' of_others=''
     if [ "$(container_firewall_of "$HERE")" != enforce ]; then return; fi
     printf -v now '%(%s)T' -1
     while IFS=$TAB read -r seen service entry destination; do
         if [ "$((now - seen))" -ge "$ALERT_SECONDS" ]; then break; fi
         line="install.sh: $(describe_undeclared 'was blocked from' "$service" "$entry" "$destination")"$'\n'
-        if [[ $failed == *" $service "* ]]; then own+=$line; else others+=$line; fi
+        if [[ $failed == *" $service "* ]]; then of_failed+=$line; else of_others+=$line; fi
     done < <(undeclared_connections "$HERE" | sort -s -k1,1nr)
-    sed -n "1,${MOST_UNDECLARED_LINES}p" < <(printf %s "${own:-$others}")
+    sed -n "1,${MOST_UNDECLARED_LINES}p" < <(printf %s "${of_failed:-$of_others}")
 }

@@ -14,7 +14,7 @@ check_upkeep() {
     mapfile -t packages < <(waiting_security_updates)
     if [ "${#packages[@]}" != 0 ]; then
         report_row problems upkeep updates \
-            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot '--upgrade --if-needed')"
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
     for name in $INSTALLED_PROCESSES; do
         if path=$(replaced_file_of "$name"); then

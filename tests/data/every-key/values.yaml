@@ -248,7 +248,6 @@ exceptions:
   # These can be without an effect on files and answers, and without a finding.
   silent:
     Document.renamed-from Network.renamed-from Subnet.renamed-from Pool.renamed-from SecurityGroup.renamed-from Database.renamed-from LoadBalancer.renamed-from: they match an item with its earlier version, in `plan`, `diff` and `deploy`
-    Document.edition: only some topologies have a default that it changes; `editions.rs` tests those
     Service.labels Database.labels: those of host processes and databases are for other tools; `own_lints.rs` tests them
     Service.commands: only `run` and `exec` read them
     Host.index: only a reference to the index and tunnels use it; `products/members.rs` tests both
