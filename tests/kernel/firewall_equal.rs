@@ -71,6 +71,12 @@ impl Host {
                 feed(self.namespace.command("ipset").arg("restore"), &contents.contents);
             }
         }
+        if topology.container_firewall.is_some() {
+            // On a node, firewall.sh creates them.
+            let sets = "create rancher-gen-undeclared hash:ip,port,ip\ncreate rancher-gen-resolvers hash:ip\n\
+                        create rancher-gen-probes hash:ip timeout 60\n";
+            feed(self.namespace.command("ipset").arg("restore"), sets);
+        }
         for (family, rules) in [(Family::V4, "rules.v4"), (Family::V6, "rules.v6")] {
             let path = format!("nodes/{}/iptables/{rules}", topology[node].name);
             feed(self.program(family, "-restore").arg("--noflush"), file(&tree, &path));
