@@ -73,9 +73,10 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
     assert_eq!(visitors.map(Visitor::away), [Duration::ZERO; 10]);
     assert_eq!([page(), page()], [(); 2].map(|()| Some("1.0.1".to_owned())));
     assert_says(&printed, "replaces web (1.0.0 -> 1.0.1)");
-    let mut paragraphs: Vec<&str> = printed.split("\n\n").collect();
-    paragraphs.retain(|paragraph| !paragraph.starts_with("warning: the backups of db cannot be read"));
-    let printed = paragraphs.join("\n\n");
+    let printed = match printed.split_once("\nwarning: the backups of db cannot be read") {
+        Some((before, warning)) => format!("{before}\n\n{}", warning.split_once("\n\n").unwrap().1),
+        None => printed,
+    };
     assert!(printed.lines().filter(|line| !line.starts_with("still running")).count() <= 22, "{printed}");
     assert_live_map(&cluster);
 }

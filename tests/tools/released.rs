@@ -238,11 +238,11 @@ fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
         V0_1_5.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
         rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
-            let search = r#"{
+            let search = r"{
                 grep -rE --include=settings '^(definition|contents)' nodes |
                     grep -v -e /db/settings:contents -e /db-setup/ -e /haproxy/settings:contents
                 find nodes -path '*/processes/haproxy/files/*' -type f ! -name acme.sh -exec sha256sum {} +
-            } | sort"#;
+            } | sort";
             tools::run(program("sh").args(["-c", search]).current_dir(folder.path().join(tree)))
         });
         assert_eq!(after, before, "{file}");
