@@ -56,6 +56,14 @@ pub enum ContainerDestination {
     Internet,
 }
 
+impl ContainerDestination {
+    /// Returns whether the packets stay on the client's node. These destinations come first in the order.
+    #[must_use]
+    pub const fn is_on_own_node(&self) -> bool {
+        matches!(self, Self::Containers(_) | Self::OwnNode)
+    }
+}
+
 /// The addresses that the wide destinations leave out.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -132,9 +140,7 @@ pub fn container_rules(
 
     let mut rules = rules.rules;
     if topology.is_isolated(owner) {
-        rules.retain(|rule| {
-            matches!(rule.destination, ContainerDestination::Containers(_) | ContainerDestination::OwnNode)
-        });
+        rules.retain(|rule| rule.destination.is_on_own_node());
     }
     rules.sort_unstable();
     rules.dedup_by(|later, earlier| {

@@ -4,6 +4,7 @@ use ipnet::Ipv4Net;
 
 use super::answer::{Cause, Change, ReachEndpoint, Refusal, Via};
 use super::path::{Path, Question, covers};
+use super::words::entry;
 use super::{Reach, ports_of};
 use crate::document::{Provider, Scheme};
 use crate::flow::ConnectionEndpoint;
@@ -138,17 +139,18 @@ impl Reach<'_> {
             return path;
         }
 
-        let entry = missing_entry();
+        let line = missing_entry();
+        let note = match line {
+            Some(_) => None,
+            None => Some("name the server under `endpoints`, and add it to `traffic-to`".to_owned()),
+        };
         let mut refusal = Refusal {
             cause: Cause::Undeclared,
             words: format!("`traffic-to` of `{name}` lacks this connection"),
-            note: entry
-                .is_none()
-                .then(|| "name the server under `endpoints`, and add it to `traffic-to`".to_owned()),
-            change: entry.map(|entry| Change {
+            note,
+            change: line.map(|line| Change {
                 to: format!("`traffic-to` of service `{name}`"),
-                // A missing rule of the node can ask for the same line, which is then printed once.
-                line: format!("- \"{entry}\""),
+                line,
                 with: Vec::new(),
                 place: Some(topology[id].span),
             }),
@@ -184,7 +186,7 @@ impl Reach<'_> {
         };
         Some(match (end, question.server) {
             (ConnectionEndpoint::LoadBalancer(id), _) => match topology.database_behind(*id) {
-                Some(database) => database.name.to_string(),
+                Some(database) => format!("- \"{}\"", database.name),
                 None => entry(&topology[*id].name, ports),
             },
             (_, ReachEndpoint::End(ConnectionEndpoint::Instance(instance))) => {
@@ -251,8 +253,4 @@ impl Reach<'_> {
             },
         }
     }
-}
-
-fn entry(server: &str, ports: Ports) -> String {
-    format!("{server}:{}", ports.to_string().trim_end_matches("/tcp"))
 }

@@ -136,10 +136,6 @@ fn change(
 fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
     let Question { client, server, ports, .. } = *question;
     let topology = reach.topology;
-    let entry = |name: &str, ports: Ports| {
-        let port = ports.to_string();
-        format!("- \"{name}:{}\"", port.strip_suffix("/tcp").unwrap_or(&port))
-    };
     let (to, span, with) = match client {
         // The file has no entry for the processes of a load balancer or of Kubernetes.
         ReachEndpoint::End(ConnectionEndpoint::Instance(id))
@@ -264,4 +260,10 @@ fn around(first: IpNet, last: IpNet) -> IpNet {
         net = wider;
     }
     net
+}
+
+/// Returns a line of `traffic-to`. If two hops ask for the same line, it is printed once.
+pub(super) fn entry(name: &str, ports: Ports) -> String {
+    let port = ports.to_string();
+    format!("- \"{name}:{}\"", port.strip_suffix("/tcp").unwrap_or(&port))
 }

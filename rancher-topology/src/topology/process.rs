@@ -96,13 +96,19 @@ impl Topology {
     }
 }
 
+impl Service {
+    /// True if the file gives it a `user` other than root.
+    pub(crate) fn has_user_without_root(&self) -> bool {
+        self.user.as_ref().is_some_and(|user| !matches!(user.split(':').next(), Some("0" | "root")))
+    }
+}
+
 impl Topology {
     /// Returns a port that a host process with `run` can bind only with a capability.
     #[doc(hidden)]
     #[must_use]
     pub fn low_port_without_root(&self, service: &Service) -> Option<u16> {
-        let user = service.user.as_ref()?.split(':').next()?;
-        if service.process.as_ref()?.is_packaged || matches!(user, "0" | "root") {
+        if service.process.as_ref()?.is_packaged || !service.has_user_without_root() {
             return None;
         }
         let sockets = service.listen.iter().filter(|ports| ports.whole_protocol().is_none());

@@ -96,10 +96,7 @@ fn service_rules(
     declared: &[ContainerRule],
     networks: &[(ServiceId, Ipv4Net)],
 ) -> Result<Vec<Raw>, Unquotable> {
-    let is_near = |rule: &ContainerRule| {
-        matches!(rule.destination, ContainerDestination::Containers(_) | ContainerDestination::OwnNode)
-    };
-    let (near, far) = declared.split_at(declared.partition_point(is_near));
+    let (near, far) = declared.split_at(declared.partition_point(|rule| rule.destination.is_on_own_node()));
     let mut rules = Vec::new();
     for rule in near {
         rules.extend(allowing(rule)?);

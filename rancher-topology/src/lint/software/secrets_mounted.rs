@@ -46,10 +46,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for (id, written) in topology.service_ids().zip(cx.document.services.values()) {
         let service = &topology[id];
-        let is_root =
-            service.user.as_ref().is_none_or(|user| matches!(user.split(':').next(), Some("0" | "root")));
         // Such a container has root access to the node anyway, which other lints report.
-        if !is_root || service.privileged || service.mounts_docker_socket() {
+        if service.has_user_without_root() || service.privileged || service.mounts_docker_socket() {
             continue;
         }
         for volume in &written.volumes {
