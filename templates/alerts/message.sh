@@ -8,7 +8,7 @@ LONGEST_TEXT=1400
 MESSAGE='' NEXT='' OBJECTS='' LEFT_OUT=0
 
 # Generated from node/problems.txt.
-PROMISES='machine firewall gap tunnel memory docker data copy mount version timer'
+PROMISES='machine firewall gap tunnel memory docker data copy mount version timer restart'
 
 # The text of such a problem has its consequence, and ends with the command that repairs it.
 is_promise() { [[ " $PROMISES " == *" $1 "* ]]; } # KIND

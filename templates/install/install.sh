@@ -106,6 +106,7 @@
 #   --load IMAGE BUILD           read such an archive, and keep it if it is that build
 #   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
 #                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#   --logins WORK                `restrict` sshd to keys for two minutes, `confirm` that from a new connection, or `revert` it
 #   --record                     store the records on standard input
 #   --revert                     bring back the earlier firewall instead of confirming the new one
 #

@@ -2,11 +2,13 @@
 
 use std::fs;
 
+use rancher_gen::output::{Selection, render};
+use rancher_gen::template::Templates;
 use rancher_topology::topology::EditionDefault;
 use serde_json::{Value, json};
 
 use crate::support::cli::{Ran, assert_says, rancher_gen};
-use crate::support::examples::top;
+use crate::support::examples::{top, topology};
 
 const PROXIES: &str = "name: club
 network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
@@ -62,7 +64,9 @@ fn plan_shows_what_the_step_changes() {
     let back = run(PROXIES, "edition: 2027", "plan new.yaml old.yaml").out;
     assert_says(&back, "EDITION 2027 TO 2026 unit-scripts ends: the units");
     let alone = json_of(ONE_NODE, "edition: 2027", "plan old.yaml new.yaml");
-    assert_eq!(alone["edition-changes"], json!([format!("ping begins: {}", EditionDefault::Ping.effect())]));
+    let changes = alone["edition-changes"].as_array().unwrap().iter();
+    let ids: Vec<&str> = changes.map(|change| change.as_str().unwrap().split(' ').next().unwrap()).collect();
+    assert_eq!(ids, ["ping", "open-files", "sandboxes", "ssh-keys-only", "clock", "automatic-updates"]);
     assert_says(&alone["tasks"].to_string(), "firewall");
 }
 
@@ -106,4 +110,64 @@ fn only_the_new_edition_limits_the_ciphers_of_a_proxy() {
     let without_tls = site.replace("listen: 80", "https: false, listen: 80");
     let plan = run(&without_tls, "edition: 2027", "plan old.yaml new.yaml").out;
     assert!(plan.contains("proxy-chroot begins") && !plan.contains("intermediate-ciphers"), "{plan}");
+}
+
+/// Returns a file of the node `a` with edition 2027, or nothing if it is not rendered.
+fn rendered(services: &str, path: &str) -> String {
+    let topology = topology(&format!("{ONE_NODE}edition: 2027\nservices: {{{services}}}\n"));
+    let tree = render(&topology, &Templates::embedded(), &Selection::default()).unwrap().tree;
+    tree.get(&format!("nodes/a/{path}")).map(|file| file.contents.to_string()).unwrap_or_default()
+}
+
+#[test]
+fn only_processes_with_known_needs_get_a_sandbox() {
+    for (keys, unit, has_sandbox) in [
+        ("run: agent", "rancher-gen-run@s.service", true),
+        ("run: agent, schedule: daily", "rancher-gen-job@s.service", true),
+        ("run: agent, privileged: true", "rancher-gen-run@s.service", false),
+        ("unit: etcd", "etcd.service.d/50-rancher-gen.conf", true),
+        ("unit: etcd, privileged: true", "etcd.service.d/50-rancher-gen.conf", false),
+        ("unit: nginx", "nginx.service.d/50-rancher-gen.conf", false),
+    ] {
+        let text = rendered(&format!("s: {{{keys}}}"), &format!("systemd/{unit}"));
+        assert!(text.contains("[Service]"), "{keys}");
+        assert_eq!(text.contains("ProtectSystem=full"), has_sandbox, "{keys}");
+    }
+    for (keys, edition) in [("run: agent", ""), ("unit: nginx", "edition: 2027")] {
+        let file = format!("{ONE_NODE}services: {{s: {{{keys}, privileged: true}}}}\n");
+        assert_says(&run(&file, edition, "validate new.yaml").out, "`privileged` has no effect");
+    }
+}
+
+#[test]
+fn automatic_updates_leave_out_servers_with_state_and_none_of_their_tools() {
+    for (keys, expected) in [
+        ("unit: haproxy, packages: haproxy", "containerd docker"),
+        (
+            "unit: redis-server, packages: [redis-server, openssl], data: /var/lib/redis",
+            "containerd docker redis",
+        ),
+        ("unit: postgresql@17-main, packages: postgresql, data: /srv/db", "containerd docker postgresql"),
+        (
+            "unit: mysql, packages: percona-server-8.4, data: /srv/db",
+            "containerd docker mysql percona-server-8[.]4",
+        ),
+    ] {
+        let settings = rendered(&format!("s: {{{keys}}}"), "apt.conf");
+        let held = settings.lines().filter_map(|line| line.strip_prefix("    \"")?.strip_suffix("\";"));
+        assert_eq!(held.collect::<Vec<_>>().join(" "), expected, "{keys}");
+    }
+}
+
+#[test]
+fn containers_get_the_shared_memory_and_the_open_files_of_their_product() {
+    let database = "db: {product: postgresql, image: 'postgres:17.6', volumes: 'db:/var/lib/postgresql/data'";
+    assert_says(&rendered(&format!("{database}}}"), "compose.yaml"), "shm_size: 268435456");
+    assert_says(&rendered(&format!("{database}, shm-size: 1g}}"), "compose.yaml"), "shm_size: 1073741824");
+    let file = format!("{ONE_NODE}services: {{{database}}}}}\n");
+    assert_says(&run(&file, "edition: 2027", "plan old.yaml new.yaml").out, "shared-memory begins");
+
+    let file = format!("{ONE_NODE}services: {{db: {{image: 'mongo:8.0.4', volumes: 'db:/data/db'}}}}\n");
+    let has_finding = |line| run(&file, line, "validate new.yaml").out.contains("only 1024 files");
+    assert_eq!((has_finding(""), has_finding("edition: 2027")), (true, false));
 }

@@ -46,6 +46,7 @@ mod failures;
 mod first_boot;
 mod first_example;
 mod first_start;
+mod hardening;
 mod identities;
 mod import;
 mod jobs;

@@ -65,6 +65,8 @@ struct Entry<'p> {
     member_names: &'p [Text],
     sysctls: &'p [ProductLimit],
     ulimits: &'p [ProductLimit],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shm_size: Option<String>,
     files: &'p [ProductFile],
     initial_secrets: &'p [Text],
     ready: Option<&'p ProductReady>,
@@ -176,6 +178,7 @@ fn entry(product: &Product) -> Entry<'_> {
         member_names: &product.member_names,
         sysctls: &product.sysctls,
         ulimits: &product.ulimits,
+        shm_size: product.shm_size.map(|size| size.to_string()),
         files: &product.files,
         initial_secrets: &product.initial_secrets,
         ready: product.ready.as_ref(),
@@ -293,6 +296,7 @@ fn needs(entry: &Entry<'_>) -> Vec<(&'static str, String)> {
             lines.push((key, of(&text, &names(&row.role))));
         }
     }
+    lines.extend(entry.shm_size.clone().map(|size| ("shm-size", size)));
     for row in entry.files {
         let key = if *row.must_be == FileNeed::Private { "private" } else { "writes" };
         let set = (!row.set_by.is_empty()).then(|| format!("the file of {}", quoted(&row.set_by)));

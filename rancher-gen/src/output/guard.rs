@@ -187,11 +187,13 @@ fn render_networks(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Resul
     out.file(&path, cx.shared("guard/network.conf.j2")?, Mode::Plain)
 }
 
-/// Ubuntu 24.04 and later restart services after each automatic update of a library.
+/// Ubuntu 24.04 and later restart services after each automatic update of a library, and Debian can be set to.
 /// Source: Ubuntu's Discourse, "needrestart changes in Ubuntu 24.04: service restarts".
 fn render_needrestart(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let topology = cx.topology;
-    if !topology.pool_of(node).os.as_str().starts_with("ubuntu") {
+    if !topology.pool_of(node).os.as_str().starts_with("ubuntu")
+        && !super::install::updates::are_automatic(topology, node)
+    {
         return Ok(());
     }
     let mut lines = Vec::new();

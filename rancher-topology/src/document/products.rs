@@ -75,6 +75,9 @@ pub struct Product {
     /// The process limits that the server needs: `ulimits: {name: nofile, value: 65536}`.
     #[serde(default)]
     pub ulimits: OneOrMany<ProductLimit>,
+    /// The size of `/dev/shm` that a container needs, if Docker's 64 MB are too few: `shm-size: 256m`. It applies since edition 2027.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shm_size: Option<crate::scalar::Memory>,
     /// The files that the server must write or keep private: `files: {set-by: --key-file, must-be: private}`.
     #[serde(default)]
     pub files: OneOrMany<ProductFile>,

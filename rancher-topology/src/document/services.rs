@@ -396,6 +396,7 @@ pub struct Service {
     #[serde(default)]
     pub ipc: Option<Spanned<String>>,
     /// If `true`, the containers run in privileged mode, with the rights of root on the node.
+    /// A host process then has no sandbox.
     #[serde(default)]
     pub privileged: bool,
     /// If `true`, standard input stays open, like Compose's `stdin_open`.

@@ -146,8 +146,7 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
                     .chain(overlays.clone().filter(|_| pool.has_docker()))
                     .collect(),
                 routed: pool.routed.clone(),
-                answers_ping: topology.has_default(EditionDefault::Ping)
-                    && EditionDefault::Ping.concerns(topology),
+                answers_ping: topology.uses_default(EditionDefault::Ping),
                 virtual_addresses: balancers().map(|(_, own)| own.address).collect(),
                 rules: rules
                     .chain(preserved.iter().map(|rule| (rule, None)))

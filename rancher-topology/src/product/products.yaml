@@ -702,6 +702,8 @@ postgresql:
     - {port: 8008, from: [members, operators], feature: patroni, private: management, title: Patroni}
   data: {folder: /var/lib/postgresql}
   user: postgres:postgres
+  # Parallel queries fail with less. Source: docker-library/docs, postgres/content.md, "Caveats".
+  shm-size: 256m
   files: {set-by: ssl_key_file, must-be: private}
   initial-secrets: [POSTGRES_PASSWORD, POSTGRESQL_PASSWORD, POSTGRESQL_POSTGRES_PASSWORD]
   ready:

@@ -1,8 +1,8 @@
 //! The defaults that an edition has changed. Code asks for such a default by its name, and never compares editions.
 
-use super::{Known, Topology};
+use super::{Known, Service, Topology};
 use crate::document::{Deploy, Edition, LoadBalancerKind, Provider};
-use crate::scalar::Distribution;
+use crate::scalar::{Distribution, ListenerProtocol};
 
 /// A default that would change a running node or resource, so that only files of a later edition have it.
 #[doc(hidden)]
@@ -23,6 +23,20 @@ pub enum EditionDefault {
     ProxyChroot,
     /// Outside AWS, the host firewall allows ping from everywhere, at a limited rate.
     Ping,
+    /// HAProxy waits a limited time for the start of a request's body, and only then connects to a target.
+    BodyTimeLimit,
+    /// A drop-in for containerd gives containers the limit of open files that they had before Docker 29.
+    OpenFiles,
+    /// A container gets the `shm-size` of its product.
+    SharedMemory,
+    /// Host processes and the rendered units have a [`Sandbox`](super::Sandbox).
+    Sandboxes,
+    /// `deploy` turns off the password logins of sshd.
+    SshKeysOnly,
+    /// The installer starts a time service on a node that has none.
+    Clock,
+    /// `unattended-upgrades` installs updates daily.
+    AutomaticUpdates,
 }
 
 impl EditionDefault {
@@ -35,6 +49,13 @@ impl EditionDefault {
         Self::LowPorts,
         Self::ProxyChroot,
         Self::Ping,
+        Self::BodyTimeLimit,
+        Self::OpenFiles,
+        Self::SharedMemory,
+        Self::Sandboxes,
+        Self::SshKeysOnly,
+        Self::Clock,
+        Self::AutomaticUpdates,
     ];
 
     /// Returns the first edition that has this default.
@@ -47,7 +68,14 @@ impl EditionDefault {
             | Self::IntermediateCiphers
             | Self::LowPorts
             | Self::ProxyChroot
-            | Self::Ping => Edition::E2027,
+            | Self::Ping
+            | Self::BodyTimeLimit
+            | Self::OpenFiles
+            | Self::SharedMemory
+            | Self::Sandboxes
+            | Self::SshKeysOnly
+            | Self::Clock
+            | Self::AutomaticUpdates => Edition::E2027,
         }
     }
 
@@ -62,6 +90,13 @@ impl EditionDefault {
             Self::LowPorts => "low-ports",
             Self::ProxyChroot => "proxy-chroot",
             Self::Ping => "ping",
+            Self::BodyTimeLimit => "body-time-limit",
+            Self::OpenFiles => "open-files",
+            Self::SharedMemory => "shared-memory",
+            Self::Sandboxes => "sandboxes",
+            Self::SshKeysOnly => "ssh-keys-only",
+            Self::Clock => "clock",
+            Self::AutomaticUpdates => "automatic-updates",
         }
     }
 
@@ -82,6 +117,17 @@ impl EditionDefault {
             Self::LowPorts => "a host process with a `user` can bind its ports below 1024",
             Self::ProxyChroot => "the proxy cannot read the node's files once it has started",
             Self::Ping => "the nodes answer ping from everywhere, at a limited rate",
+            Self::BodyTimeLimit => "the proxy refuses a request whose body does not arrive in time",
+            Self::OpenFiles => "containers can open a million files, from their next start",
+            Self::SharedMemory => "containers get the `shm-size` that their product needs",
+            Self::Sandboxes => {
+                "host processes cannot change the kernel, /etc or /usr, unless they are `privileged`"
+            }
+            Self::SshKeysOnly => "sshd accepts only keys, once `deploy` has proven a login",
+            Self::Clock => "a node without a time service gets one",
+            Self::AutomaticUpdates => {
+                "the nodes install security updates daily, except for Docker, databases and voters"
+            }
         }
     }
 
@@ -110,6 +156,17 @@ impl EditionDefault {
             }
             Self::ProxyChroot => topology.haproxies().next().is_some(),
             Self::Ping => *topology.network.provider != Provider::Aws && !topology.nodes.is_empty(),
+            Self::BodyTimeLimit => {
+                topology.haproxies().flat_map(|(id, _)| &topology[id].listeners).any(|listener| {
+                    matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https)
+                })
+            }
+            Self::OpenFiles => topology.node_ids().any(|node| topology.pool_of(node).has_containerd_unit()),
+            Self::SharedMemory => topology.services.iter().any(leaves_shared_memory_to_product),
+            Self::Sandboxes => topology.node_ids().any(|node| topology.pool_of(node).supports_sandboxes()),
+            Self::SshKeysOnly => *topology.deploy == Deploy::Ansible && !topology.nodes.is_empty(),
+            Self::Clock => !topology.nodes.is_empty(),
+            Self::AutomaticUpdates => topology.node_ids().any(|node| topology.pool_of(node).has_apt()),
         }
     }
 }
@@ -121,6 +178,20 @@ impl Topology {
     pub fn has_default(&self, default: EditionDefault) -> bool {
         default.since() <= *self.edition
     }
+
+    /// Returns whether the file's edition has a default, and it makes a difference to this topology.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn uses_default(&self, default: EditionDefault) -> bool {
+        self.has_default(default) && default.concerns(self)
+    }
+}
+
+fn leaves_shared_memory_to_product(service: &Service) -> bool {
+    let Some(product) = &service.product else { return false };
+    let is_written =
+        service.options.shm_size.is_some() && product.additions.iter().all(|(key, _)| *key != "shm-size");
+    service.is_container() && product.facts.shm_size.is_some() && !is_written
 }
 
 pub(super) fn resolve(written: Option<Edition>) -> Known<Edition> {

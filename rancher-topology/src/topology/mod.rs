@@ -49,6 +49,7 @@ pub(crate) mod references;
 mod replacement;
 mod resolve;
 mod rule_settings;
+mod sandbox;
 mod second_port;
 mod services;
 mod target_group;
@@ -108,6 +109,7 @@ pub use replacement::{Replacement, ReplacementReason};
 pub(crate) use resolve::{MovedJobs, PUBLIC_TRAFFIC, resolve_with, secret, ssh_entry};
 pub use resolve::{Resolution, resolve};
 pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
+pub use sandbox::Sandbox;
 pub use second_port::SecondPort;
 pub use services::{
     Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,

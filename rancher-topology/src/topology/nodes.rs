@@ -89,6 +89,28 @@ impl Pool {
         self.systemd >= 229
     }
 
+    /// Returns whether the system is Debian or Ubuntu.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_apt(&self) -> bool {
+        self.os.as_str().starts_with("debian") || self.os.as_str().starts_with("ubuntu")
+    }
+
+    /// Returns whether systemd has all directives of a [`Sandbox`](super::Sandbox). The Red Hat family is left out, because
+    /// `NoNewPrivileges` can block the domain transition of SELinux.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn supports_sandboxes(&self) -> bool {
+        self.has_apt() && self.systemd >= 244
+    }
+
+    /// Returns whether containers inherit their limits from `containerd.service`. Source: Docker's release notes for 18.09.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_containerd_unit(&self) -> bool {
+        self.has_docker() && self.engine.version.at_least(18, 9)
+    }
+
     /// Returns whether the engine is Docker.
     #[must_use]
     pub fn has_docker(&self) -> bool {

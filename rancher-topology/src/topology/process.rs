@@ -99,8 +99,13 @@ impl Topology {
 impl Service {
     /// True if the file gives it a `user` other than root.
     pub(crate) fn has_user_without_root(&self) -> bool {
-        self.user.as_ref().is_some_and(|user| !matches!(user.split(':').next(), Some("0" | "root")))
+        self.user.as_deref().is_some_and(|user| !is_root(user))
     }
+}
+
+/// True for a `user` such as `root` or `0:999`.
+pub(super) fn is_root(user: &str) -> bool {
+    matches!(user.split(':').next(), Some("0" | "root"))
 }
 
 impl Topology {

@@ -69,6 +69,7 @@ inspect_all() {
     report_tunnel
     report_mesh_change
     report_versions
+    report_logins
     run_checks
     install_all
     report_new_secrets

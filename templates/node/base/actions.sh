@@ -49,6 +49,7 @@ declare -A ACTIONS=(
     [save]='1 save_build reads'
     [load]='2 load_build changes'
     [maintain]='1 maintain changes'
+    [logins]='1 logins_action changes'
     [record]='0 write_records changes'
     [revert]='0 revert_firewall changes'
 )

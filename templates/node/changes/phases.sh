@@ -85,6 +85,9 @@ note_state_before_change() {
 provide_for_services() {
     remember_addresses
     set_sysctls
+    apply_limits_of_containerd
+    start_time_service
+    start_automatic_updates
     create_folders
     give_volumes
     install_certificates

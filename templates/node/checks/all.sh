@@ -17,6 +17,7 @@ CHECKS=(
     'check_backups status'
     'check_disks status'
     'check_proxy_certificates status'
+    'check_pending_restart status'
     'check_maintenance status'
     'check_upkeep status'
     'check_watcher status'

@@ -1,8 +1,9 @@
 # --- the upkeep of the operating system ------------------------------------------------------------------------------
 # Owns the warnings about it. They are slow and never urgent, so only `rancher-gen status` asks for them.
+# Automatic updates make a pending restart an alert, because no person has seen the update.
 
 check_upkeep() {
-    local port packages name path
+    local port packages
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
     if port=$(public_port_with_passwords); then
         report_row problems upkeep passwords \
@@ -16,9 +17,32 @@ check_upkeep() {
         report_row problems upkeep updates \
             "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
+    if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
+}
+
+check_pending_restart() {
+    local packages
+    if [ -n "$HOLDER" ] || ! has_automatic_updates; then return; fi
+    if update_needs_reboot; then
+        alert_restart - 'an update needs a reboot' 'To reboot one node after another' --if-needed
+    fi
+    check_replaced_files alert_restart
+    if ! packages=$(held_security_updates); then
+        undecided restart held-updates
+    elif [ -n "$packages" ]; then
+        alert_restart held-updates "the security update of ${packages//$'\n'/, } waits, because it restarts a service" \
+            'To install it on one node after another' '--upgrade --if-needed'
+    fi
+}
+
+check_replaced_files() { # FUNCTION that reports one
+    local report_function=$1 name path
     for name in $INSTALLED_PROCESSES; do
-        if path=$(replaced_file_of "$name"); then
-            report_row problems upkeep "$name" "$name still runs the earlier $path, which an update has replaced. To use the new one: $(operator_command reboot --if-needed)"
-        fi
+        path=$(replaced_file_of "$name") || continue
+        "$report_function" "$name" "$name still runs the earlier $path, which an update has replaced" 'To use the new one' --if-needed
     done
 }
+
+warn_of_restart() { report_row problems upkeep "$1" "$2. $3: $(operator_command reboot "$4")"; } # NAME PROBLEM PURPOSE OPTIONS
+
+alert_restart() { broken_promise restart "$1" "$2" "$3" "$(operator_command reboot "$4")" repairs; } # NAME PROBLEM PURPOSE OPTIONS

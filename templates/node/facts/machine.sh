@@ -17,10 +17,15 @@ report_machine() {
     if find_installed_address; then report_string installed-address "$INSTALLED_ADDRESS"; fi
 }
 
-# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
+REBOOT_REQUIRED=/run/reboot-required
+
+# Debian writes that file for a kernel only if unattended-upgrades is installed.
+update_needs_reboot() {
+    [ -e "$REBOOT_REQUIRED" ] || [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]
+}
+
 needs_reboot() {
-    if is_reboot_due || [ -e /run/reboot-required ] || runs_replaced_files; then return 0; fi
-    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
+    if is_reboot_due || update_needs_reboot || runs_replaced_files; then return 0; fi
     [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
 

@@ -3,9 +3,9 @@
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
-sshd_accepts_passwords() {
+sshd_accepts_passwords() { # [OPTIONS] of sshd
     local settings
-    settings=$'\n'$(sshd -T 2>/dev/null)$'\n'
+    settings=$'\n'$(sshd -T "$@" 2>/dev/null)$'\n'
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
     [[ $settings == *$'\npasswordauthentication yes\n'* ||
         ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
@@ -33,20 +33,21 @@ has_unsynchronised_clock() {
 
 # Prints the packages, as far as the lists of apt know them. It downloads nothing.
 waiting_security_updates() {
+    local simulation
     command -v apt-get >/dev/null 2>&1 || return 0
-    timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null | awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }'
+    simulation=$(timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null) || return 1
+    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }' <<<"$simulation"
 }
 
 # Prints a program or a library that an update has replaced since the start of a host process.
 replaced_file_of() { # PROCESS
-    local group process
+    local group process maps=()
     group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
     [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
-    while read -r process; do
-        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }' \
-            "$PROCESS_FILES/$process/maps" 2>/dev/null && return 0
-    done <"$CONTROL_GROUPS$group/cgroup.procs"
-    return 1
+    while read -r process; do maps+=("$PROCESS_FILES/$process/maps"); done <"$CONTROL_GROUPS$group/cgroup.procs"
+    # awk would stop at a process that has ended meanwhile.
+    cat /dev/null ${maps[@]+"${maps[@]}"} 2>/dev/null |
+        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }'
 }
 
 runs_replaced_files() {

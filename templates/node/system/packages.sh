@@ -10,6 +10,8 @@ apt_version() { # PACKAGE
     apt-cache madison "$1" 2>/dev/null | cut -d'|' -f2 | tr -d ' ' | grep -E "^([0-9]+:)?${ENGINE//./\\.}([^0-9]|\$)" | head -n1
 }
 
+package_for() { if command -v apt-get >/dev/null 2>&1; then echo "$1"; else echo "$2"; fi; } # NAME with apt, NAME with dnf
+
 download() { # URL FILE
     if command -v curl >/dev/null 2>&1; then curl -fsSL -o "$2" "$1"; else wget -qO "$2" "$1"; fi
 }

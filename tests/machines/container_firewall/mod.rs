@@ -160,3 +160,31 @@ fn rules_outlast_accidents(site: &mut Site) {
     assert_eq!(site.cluster.run("n-1", over_ipv6), "closed\nopen");
     site.cluster.run("n-1", "systemctl start rancher-gen-guard@node.timer rancher-gen-guard@node");
 }
+
+#[test]
+fn long_watch_sends_a_blocked_connection_with_its_missing_line() {
+    let site = Site::new(System::Debian12, 1, "1");
+    let hook = site.cluster.webhook("10.50.1.70:8065");
+    std::fs::write(site.cluster.desk().join("secrets"), hook.secrets()).unwrap();
+    let with_alerts = |traffic_to| {
+        file(&site, "1", "enforce", traffic_to)
+            + "alerts: {webhook: {secret: HOOK}, traffic-to: 'operator:8065'}\n"
+    };
+    site.cluster.deploy(&with_alerts(""), "--secrets secrets");
+    site.cluster.watch(&["n-1"], 3);
+    assert_eq!(hook.texts(), [""; 0]);
+
+    let store = site
+        .cluster
+        .run("n-1", "docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' store");
+    assert!(!connects(&site, "tool", &store, 80));
+    site.cluster.watch(&["n-1"], 4);
+    let alert = hook.texts().concat();
+    assert_says(&alert, "PROBLEM: n-1: tool was blocked from store:80");
+    assert_says(&alert, "add to 'traffic-to' of tool: \"store:80\"");
+
+    site.cluster.deploy(&with_alerts("'store:80'"), "");
+    assert!(connects(&site, "tool", "store", 80));
+    site.cluster.watch(&["n-1"], 7);
+    assert_says(hook.texts().last().unwrap(), "RESOLVED");
+}

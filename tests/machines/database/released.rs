@@ -1,6 +1,7 @@
 //! Today's program takes over three servers that a release has deployed, with their mesh, database and backups.
 
 use super::shop::{SECRETS, Shop};
+use crate::hardening::assert_sandboxed;
 use crate::released::{assert_replays, run_released};
 use crate::support::cli::assert_says;
 use crate::support::fixtures::released::assert_keeps_keys;
@@ -73,4 +74,35 @@ fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
     shop.rent();
     assert_says(&shop.deploy(""), "gets its vote in db-etcd");
     shop.assert_whole();
+}
+
+#[test]
+fn three_servers_of_0_1_5_take_the_edition_without_a_lost_order() {
+    let mut shop = Shop::new();
+    shop.edit(FIREWALL, "");
+    run_released(&shop.cluster, "0.1.5", &format!("deploy --yes {SECRETS}"));
+    shop.open();
+    let untouched = |shop: &Shop| -> Vec<String> {
+        let command = "systemctl show -p MainPID docker haproxy && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web";
+        shop.servers.keys().map(|server| shop.cluster.run(server, command)).collect()
+    };
+    let before = untouched(&shop);
+
+    shop.edit("mesh:", "edition: 2027\nmesh:");
+    assert_says(&shop.deploy(""), "turns off ssh passwords");
+    shop.await_order("");
+    let roles = shop.assert_whole();
+    assert_eq!(untouched(&shop), before);
+    assert_sandboxed(&shop.cluster, &roles[0], &["etcd", "patroni", "rancher-gen-database"]);
+
+    // The backups, the mesh, the watcher and a failover work in their sandboxes too.
+    shop.cluster.off(&roles[0]);
+    shop.await_order(&roles[0]);
+    shop.cluster.on(&roles[0]);
+    shop.assert_whole();
+    shop.customer.leave_all();
+    shop.cluster.ends_with(0, "run backup-db");
+    shop.cluster.ends_with(0, "run check-backup-db");
+    shop.cluster.watch(&[&roles[0]], 1);
+    shop.cluster.ends_with(0, "status");
 }

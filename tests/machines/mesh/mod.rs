@@ -7,6 +7,7 @@ use std::process::{Child, Stdio};
 
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People};
+use crate::support::tools::run;
 use crate::support::wait::eventually;
 
 pub(crate) const PEOPLE: People = People { operator: "203.0.113.200/24", stranger: "203.0.113.250/24" };
@@ -169,4 +170,40 @@ fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
     assert_eq!(cluster.run("s2", &device), first_device);
     let traces = "find /etc/systemd /var/lib/rancher-gen /sys/class/net -name '*mesh*' 2>/dev/null; ip route show type unreachable";
     assert_eq!(cluster.run("s1", traces), "");
+}
+
+#[test]
+fn a_server_behind_a_router_joins_a_public_one() {
+    let mut cluster = Cluster::new(&PEOPLE, &[SERVERS[0], ("s2", "192.168.50.138/24")]);
+    for name in ["s1", "s2"] {
+        cluster.offer(name, "wireguard");
+    }
+    // The stranger is the router. It lets no connection in.
+    cluster.stranger.address("eth0", "192.168.50.1/24");
+    cluster.operator.address("eth0", "192.168.50.2/24");
+    let router = "sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.{all,eth0}.send_redirects=0 && \
+        iptables -t nat -A POSTROUTING -s 192.168.50.0/24 -j SNAT --to-source 203.0.113.250 --random && \
+        iptables -A FORWARD -d 192.168.50.0/24 -m conntrack ! --ctstate ESTABLISHED -j DROP";
+    run(cluster.stranger.command("bash").args(["-c", router]));
+    cluster.run("s1", "ip route replace default via 203.0.113.250");
+    cluster.run("s2", "ip route replace default via 192.168.50.1 && echo 'hosts: files' >/etc/nsswitch.conf");
+
+    let site = SITE
+        .replace("203.0.113.12, s3: 203.0.113.13", "192.168.50.138")
+        .replace("addresses: 203.0.113.200", "addresses: [203.0.113.200, 192.168.50.2]")
+        .replace(
+            "endpoints: {",
+            "endpoints: {router: {addresses: 203.0.113.250, traffic-to: 'all:51820/udp'}, ",
+        );
+    cluster.deploy(&site, "");
+    assert!(downloads(&cluster, "s1"));
+    assert_says(&cluster.run("s1", "wg show rgen-mesh endpoints"), "203.0.113.250:");
+    assert!(cluster.deploy(&site, "").starts_with("nothing to do"));
+
+    // The public server forgets the router's address.
+    cluster.off("s1");
+    cluster.machines["s1"].network.ip("route flush type unreachable");
+    cluster.on("s1");
+    eventually("the tunnel after a power loss", || downloads(&cluster, "s1"));
+    eventually("a healthy cluster", || cluster.rancher_gen("status").output().unwrap().status.success());
 }

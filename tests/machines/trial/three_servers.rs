@@ -50,8 +50,12 @@ fn a_release_without_the_first_server_migrates_once() {
 }
 
 #[test]
-fn the_drill_finds_each_confirmed_write() {
-    let rows = shop().drill(0);
+fn the_drill_of_the_example_finds_each_confirmed_write() {
+    let laptop = Laptop::with_installed_packages();
+    laptop.copy_example("three-servers");
+    laptop.import("django/python.tar", "python:3.13-slim");
+    laptop.ends_with(0, "trial up");
+    let rows = laptop.drill(0);
     assert_eq!(rows.matches(" s without writes; 0 of ").count(), 9, "{rows}");
     for node in ["s1", "s2", "s3"] {
         assert_says(

@@ -68,3 +68,23 @@ fn a_process_with_a_replaced_program_needs_a_reboot() {
         ],
     );
 }
+
+#[test]
+fn a_time_service_starts_only_where_none_runs() {
+    let setup = r#"SYNCHRONISES_CLOCK=yes TIMESYNCD=~/timesyncd STILL=yes DRY=yes
+        command() { [ -n "${HAS_CHRONY-}" ]; }
+        timedatectl() { if [[ $* == *CanNTP* ]]; then tr , '\n' <<<"$SERVICE"; else echo "NTPSynchronized=${SYNCHRONISED-no}"; fi; }
+        decide() { lacks_time_service && echo install; start_time_service; }"#;
+    Node::new().check(
+        &format!("{SETUP}\n{setup}"),
+        &[
+            ("SERVICE=CanNTP=no,NTP=no decide", "install\n  timedatectl set-ntp true"),
+            ("SERVICE=CanNTP=yes,NTP=no HAS_CHRONY=yes decide", "timedatectl set-ntp true"),
+            ("SERVICE=CanNTP=yes,NTP=yes HAS_CHRONY=yes decide", ""),
+            ("SERVICE=CanNTP=no,NTP=no HAS_CHRONY=yes decide", ""),
+            ("SERVICE=CanNTP=no,NTP=no SYNCHRONISED=yes decide", ""),
+            ("SERVICE=CanNTP=no,NTP=no IN_CONTAINER=yes decide", ""),
+            ("SERVICE=CanNTP=no,NTP=no SYNCHRONISES_CLOCK= decide", ""),
+        ],
+    );
+}

@@ -327,6 +327,11 @@ refusals! {
         cause: "[`container-firewall: enforce`](container-firewall.md) would block a connection that a node has recorded.",
         acceptance: Acceptance::Node("recorded connections of containers are blocked")
     },
+    PasswordUsers {
+        id: "password-users",
+        cause: "[sshd would accept only keys](security.md#ssh), and another user of a node has only a password.",
+        acceptance: Acceptance::Planner("users without a key can no longer log in")
+    },
 }
 
 impl Refusal {

@@ -188,6 +188,7 @@ impl Status {
                 | ProblemKind::DatabaseCopy
                 | ProblemKind::Undeclared
                 | ProblemKind::Upkeep
+                | ProblemKind::Restart
                 | ProblemKind::Record => self.warnings.push(text),
                 ProblemKind::Docker
                 | ProblemKind::Data

@@ -11,6 +11,7 @@ pub(super) mod drill;
 pub(super) mod gates;
 pub(super) mod install;
 pub(super) mod kubernetes;
+pub(super) mod logins;
 pub(super) mod members;
 pub(super) mod mesh;
 pub(super) mod move_data;

@@ -36,6 +36,7 @@ struct Node {
     header_room: usize,
     uses_second_ports: bool,
     limits_ciphers: bool,
+    limits_body_time: bool,
     chroot: Option<&'static str>,
     kubernetes: Option<Server>,
 }
@@ -148,8 +149,8 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         address: Raw::number(topology[node].address),
         priority: 200 - nodes.iter().take_while(|peer| **peer != node).count().min(199),
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
-        limits_ciphers: topology.has_default(EditionDefault::IntermediateCiphers)
-            && EditionDefault::IntermediateCiphers.concerns(topology),
+        limits_ciphers: topology.uses_default(EditionDefault::IntermediateCiphers),
+        limits_body_time: topology.has_default(EditionDefault::BodyTimeLimit),
         // Each distribution's package creates this folder.
         chroot: topology.has_default(EditionDefault::ProxyChroot).then_some("/var/lib/haproxy"),
         header_room: header_room(topology, node),

@@ -14,6 +14,7 @@ mod members;
 mod mesh;
 mod ports;
 mod process;
+pub(super) mod updates;
 mod volumes;
 
 use std::collections::BTreeSet;
@@ -23,7 +24,7 @@ use rancher_topology::policy::needs_direct_routing;
 use rancher_topology::rollout::planning::caching_clients;
 use rancher_topology::rollout::{ActiveCheck, active_check, stored_data};
 use rancher_topology::scalar::{DnsName, Name};
-use rancher_topology::topology::{InstanceId, NodeId, Process, StartedBy, Topology};
+use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Process, StartedBy, Topology};
 use serde::Serialize;
 
 use super::{Context, Output, RenderError, Rendering, compose, jobs, systemd};
@@ -51,6 +52,8 @@ struct Conf {
     machine_address: Option<String>,
     kernel_modules: Option<&'static str>,
     selinux_booleans: Option<&'static str>,
+    allows_only_keys: bool,
+    synchronises_clock: bool,
     modes: String,
     processes: String,
     has_engine: bool,
@@ -195,6 +198,8 @@ impl Output for Install {
                 .haproxies()
                 .any(|(_, own)| !own.is_direct && own.nodes.contains(&node))
                 .then_some("haproxy_connect_any"),
+            allows_only_keys: topology.uses_default(EditionDefault::SshKeysOnly),
+            synchronises_clock: topology.has_default(EditionDefault::Clock),
             modes: systemd::modes(topology, node).join(" "),
             processes: process::in_order(topology, node).join(" "),
             has_engine: engine.is_docker(),
@@ -223,6 +228,7 @@ impl Output for Install {
         jobs::render_lists(cx, node, out)?;
         ports::render_list(topology, node, out)?;
         volumes::render_list(topology, node, out)?;
+        updates::render(topology, node, out)?;
         let data: String = data(topology, node).map(|line| line + "\n").collect();
         if !data.is_empty() {
             out.file(&format!("{folder}/data"), data, Mode::Plain)?;

@@ -118,6 +118,10 @@ pub(super) fn render(
     let mut definition = BTreeSet::from([format!("{} {user} {}", process.unit, service.command.join("\0"))]);
     definition.extend(systemd::limits(service, topology.pool_of(node).systemd));
     definition.extend(systemd::capabilities(topology, service, node));
+    // A process that its sandbox breaks has to fail in the deployment. A proxy fits its own, and a restart would cut its clients.
+    if service.kind != ServiceKind::Balancer {
+        definition.extend(systemd::sandbox(topology, instance));
+    }
     let mut contents = BTreeSet::from([topology.command_of(instance).join("\0")]);
     let mut environment = String::new();
     let mut variables: Vec<_> = service.environment.iter().collect();

@@ -12,10 +12,12 @@ mod directives;
 mod job;
 mod limits;
 mod process;
+mod sandbox;
 
 pub(super) use limits::{capabilities, limits};
+pub(super) use sandbox::sandbox;
 
-use rancher_topology::topology::{NodeId, StartedBy, Topology};
+use rancher_topology::topology::{EditionDefault, NodeId, StartedBy, Topology};
 use serde::Serialize;
 
 use super::compose::{self, Dialect, Stack};
@@ -129,6 +131,14 @@ impl Output for Systemd {
         super::guard::render(cx, node, out)?;
         process::render(cx, node, &all, version, out)?;
         job::render(cx, node, version, out)?;
+        sandbox::render_drop_ins(topology, node, out)?;
+        if topology.has_default(EditionDefault::OpenFiles) && topology.pool_of(node).has_containerd_unit() {
+            out.file(
+                &format!("{folder}/containerd.service.d/rancher-gen.conf"),
+                cx.shared("systemd/containerd.conf.j2")?,
+                crate::tree::Mode::Plain,
+            )?;
+        }
         if has_engine {
             out.file(
                 &format!("{folder}/docker.service.d/10-rancher-gen-firewall.conf"),

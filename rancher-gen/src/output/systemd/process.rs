@@ -105,6 +105,7 @@ pub(super) fn unit<'t>(
         restart: service.restart.in_systemd(),
         limits: (super::limits(service, version).iter())
             .chain(&super::capabilities(topology, service, node))
+            .chain(&super::sandbox(topology, instance))
             .map(|line| Raw::quoted(Format::Systemd, &[Piece::Checked(line)]))
             .collect::<Result<_, _>>()?,
         since_230: version >= 230,

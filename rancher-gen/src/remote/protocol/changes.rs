@@ -39,6 +39,10 @@ pub(crate) struct PendingChanges {
     pub(crate) empty_data: Vec<String>,
     /// The second ports of sites that the new folder has, for its own containers or for its proxy.
     pub(crate) second_ports: Vec<u16>,
+    /// True if sshd accepts passwords, and the new folder turns them off.
+    pub(crate) restricts_logins: bool,
+    /// The users who could then no longer log in.
+    pub(crate) password_users: Vec<String>,
 }
 
 impl PendingChanges {

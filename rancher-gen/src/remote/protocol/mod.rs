@@ -14,6 +14,7 @@ pub(crate) mod installation;
 pub(crate) mod jobs;
 pub(crate) mod kubernetes;
 pub(crate) mod lock;
+pub(crate) mod logins;
 pub(crate) mod maintenance;
 pub(crate) mod members;
 pub(crate) mod mesh;

@@ -289,6 +289,8 @@ pub(crate) enum ProblemKind {
     Undeclared,
     /// The operating system needs its administrator.
     Upkeep,
+    /// An automatic update needs a restart.
+    Restart,
     /// An earlier release has installed the node.
     Record,
     #[serde(other)]

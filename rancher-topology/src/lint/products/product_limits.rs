@@ -6,7 +6,7 @@ use super::{product_of, servers};
 use crate::diagnostic::{Edit, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{OPEN_FILES, rank};
-use crate::topology::Service;
+use crate::topology::{EditionDefault, Service};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-limits",
@@ -15,7 +15,8 @@ pub(super) const LINT: Lint = Lint {
     reason: "A member of an Elasticsearch or OpenSearch cluster exits at its start if `vm.max_map_count` has the \
              kernel's default. A container cannot set such a parameter, so it belongs to the pool. With `product`, the \
              pool and the service get these values by default. If your system sets the parameter, writing it does no \
-             harm. Since Docker 29, a container also gets a soft limit of only 1024 open files.",
+             harm. Since Docker 29, a container also gets a soft limit of only 1024 open files, unless the file has \
+             `edition: 2027`.",
     source: "The columns `sysctls` and `ulimits` of each product, and its sources: `rancher-gen products NAME`.",
     bad: "\
 services:
@@ -85,5 +86,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 /// The unit of containerd 2.1.5 sets no limit, and Docker 29 needs that version. Source: moby/moby#51485.
 fn has_few_open_files(cx: &Context<'_>, service: &Service) -> bool {
     let mut engines = service.placement.iter().map(|node| &cx.topology.pool_of(*node).engine);
-    service.is_container() && engines.any(|engine| engine.is_docker() && engine.version.at_least(29, 0))
+    service.is_container()
+        && !cx.topology.has_default(EditionDefault::OpenFiles)
+        && engines.any(|engine| engine.is_docker() && engine.version.at_least(29, 0))
 }

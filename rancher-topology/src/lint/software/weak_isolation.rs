@@ -30,7 +30,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         return;
     }
     // The file only describes a container that another program starts.
-    for (name, service) in cx.document.services.iter().filter(|(_, service)| service.started_by.is_none()) {
+    for (name, service) in cx
+        .document
+        .services
+        .iter()
+        .filter(|(_, service)| service.is_container() && service.started_by.is_none())
+    {
         let Some((setting, effect, span)) = weakest_setting(service, name.span) else { continue };
         findings.push(
             LINT.finding(format!("`{}` has `{setting}`", name.value), span)

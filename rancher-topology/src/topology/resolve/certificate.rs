@@ -8,6 +8,7 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Spanned};
 use crate::product::contains;
 use crate::scalar::FileOwner;
+use crate::topology::process::is_root;
 use crate::topology::{Certificate, Known, Topology};
 
 impl Resolver<'_> {
@@ -24,9 +25,7 @@ impl Resolver<'_> {
         }
         let owner = self.owner(written.owner.as_ref(), spec).value;
         let owner = written.owner.is_some().then_some(owner);
-        if owner.is_none()
-            && spec.user.as_ref().is_some_and(|user| !matches!(user.split(':').next(), Some("0" | "root")))
-        {
+        if owner.is_none() && spec.user.as_ref().is_some_and(|user| !is_root(user)) {
             let message = "the `user` of this service cannot read the key of its certificate";
             self.wrong_certificate(written.span, message, "set `owner` to that user");
         }

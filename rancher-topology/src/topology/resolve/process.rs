@@ -5,7 +5,8 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Environment, Naming, OnChange, Restart, Spanned};
 use crate::product::contains;
 use crate::scalar::FileOwner;
-use crate::topology::{Known, Logging, Process, Service, ServiceNetwork, StartedBy};
+use crate::topology::sandbox::KNOWN_UNITS;
+use crate::topology::{EditionDefault, Known, Logging, Process, Service, ServiceNetwork, StartedBy};
 
 /// The types of units that are not services. Source: systemd.unit(5).
 const OTHER_UNITS: [&str; 10] =
@@ -77,13 +78,21 @@ impl Resolver<'_> {
         let (kind, keys) = if spec.is_container() {
             ("container", process_keys(spec))
         } else {
-            ("host process", container_keys(spec, service.span))
+            ("host process", container_keys(spec, service.span, self.has_sandbox(spec)))
         };
         for (key, span, help) in keys {
             let Some(span) = span else { continue };
             let message = format!("`{key}` has no effect on the {kind} `{name}`");
             self.error(Diagnostic::error("service-kind", message, span).help(help));
         }
+    }
+
+    fn has_sandbox(&self, spec: &document::Service) -> bool {
+        let is_known = |unit: &str| {
+            KNOWN_UNITS.contains(&format!("{}.service", unit.trim().trim_end_matches(".service")).as_str())
+        };
+        self.document.edition.as_deref().is_some_and(|edition| *edition >= EditionDefault::Sandboxes.since())
+            && spec.unit.as_ref().is_none_or(|unit| is_known(unit))
     }
 
     fn invalid(&mut self, value: &Spanned<String>, what: &str, help: &str) {
@@ -229,7 +238,7 @@ fn process_keys(spec: &document::Service) -> Vec<Written> {
     ]
 }
 
-fn container_keys(spec: &document::Service, name: Span) -> Vec<Written> {
+fn container_keys(spec: &document::Service, name: Span, has_sandbox: bool) -> Vec<Written> {
     let remove = "remove the key";
     let network = "remove the key: a host process uses the network of its node";
     let ports = "list the ports under `listen`";
@@ -251,7 +260,7 @@ fn container_keys(spec: &document::Service, name: Span) -> Vec<Written> {
         ("logging", first(&spec.logging), "remove the key: a host process writes to the journal"),
         (
             "privileged",
-            spec.privileged.then_some(name),
+            (spec.privileged && !has_sandbox).then_some(name),
             "remove the key, and write `user: root` if the process needs it",
         ),
         ("stdin", spec.stdin.then_some(name), remove),

@@ -35,6 +35,8 @@ files() {
     alert_files
     # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
     goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
+    # After 50unattended-upgrades, which the package brings.
+    goes "$HERE/apt.conf" "$APT_SETTINGS"
     goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
     goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh

@@ -79,3 +79,10 @@ start_engine() {
     explain_unit docker.service
     die "$told"
 }
+
+# containerd reads its limits at its start, and running containers outlive it. Some units of Docker require it, and would restart too.
+apply_limits_of_containerd() {
+    local drop_in=containerd.service.d/rancher-gen.conf
+    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] || return 0
+    if unit_is_active containerd.service; then run systemctl restart --job-mode=ignore-dependencies containerd.service; fi
+}

@@ -24,6 +24,12 @@ lacks_packages() {
         command -v wg >/dev/null 2>&1 || missing+=(wireguard-tools)
         if lacks_wireguard; then missing+=(wireguard-go); fi
     fi
+    if wants_automatic_updates && ! command -v unattended-upgrade >/dev/null 2>&1; then missing+=(unattended-upgrades); fi
+    if lacks_time_service; then missing+=("$(package_for systemd-timesyncd chrony)"); fi
+    # restic starts ssh, which newer packages of sshd do not bring.
+    if ! command -v ssh >/dev/null 2>&1 && grep -qs '^REPOSITORY=.\?sftp:' "$HERE"/backups/*/backup.conf; then
+        missing+=("$(package_for openssh-client openssh-clients)")
+    fi
     if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
@@ -109,6 +115,9 @@ install_packages() { # [PACKAGE]: only this one
         printf '%s\n' "$told" | tail -n 12 | sed 's/^/    /' >&2
         if [[ " $names " == *' restic '* ]] && ! command -v apt-get >/dev/null 2>&1; then
             echo "    The Red Hat family has restic in EPEL. On Rocky Linux and AlmaLinux: dnf install epel-release" >&2
+        fi
+        if [[ " $names " == *' unattended-upgrades '* ]]; then
+            echo "    For a node without automatic updates: systemctl mask apt-daily-upgrade.timer" >&2
         fi
         die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
     fi

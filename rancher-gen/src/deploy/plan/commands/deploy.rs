@@ -2,7 +2,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, logins, members, mesh, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -38,6 +38,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     // No old container is left that a new visitor could meet.
     sites::open(input, &gated_proxies, schedule);
+
+    // The firewalls are confirmed by now, so a login that fails has only one possible cause.
+    logins::restrict(input, schedule);
 
     // Rancher needs the whole cluster, and the authority needs the proxies.
     kubernetes::apply_charts(&rollout, schedule);

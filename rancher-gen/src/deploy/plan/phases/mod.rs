@@ -5,6 +5,7 @@ pub(super) mod firewalls;
 pub(super) mod images;
 pub(super) mod installations;
 pub(super) mod kubernetes;
+pub(super) mod logins;
 pub(super) mod members;
 pub(super) mod mesh;
 pub(super) mod removals;

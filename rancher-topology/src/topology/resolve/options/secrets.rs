@@ -7,6 +7,7 @@ use crate::fix::word;
 use crate::product::contains;
 use crate::scalar::interpolation::{Part, parts};
 use crate::scalar::{FileMode, Image, Name};
+use crate::topology::process::is_root;
 use crate::topology::references::is_reserved;
 use crate::topology::{Known, Registry, SecretFile};
 
@@ -49,7 +50,7 @@ impl Resolver<'_> {
                 file.mode.is_some_and(|mode| mode.to_string().ends_with("00")) && file.owner.is_none();
             if let Some(user) = &spec.user
                 && is_private
-                && !matches!(user.split(':').next(), Some("0" | "root"))
+                && !is_root(user)
             {
                 let message = format!("the user `{}` cannot read `{}`", user.escape_debug(), path.value);
                 self.wrong_option(path.span, message, "set `owner` to the id of the user, or remove `mode`");

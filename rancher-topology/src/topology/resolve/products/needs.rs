@@ -8,7 +8,8 @@ use crate::document::{self, Document, Quorum};
 use crate::product::{GivenBy, HOSTNAME, HostNames, Needs, OPEN_FILES, has_secret_settings, long_sessions};
 use crate::scalar::{FileMode, FileOwner, Key, Ulimit};
 use crate::topology::{
-    EnvironmentValue, Known, Membership, PoolId, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
+    EditionDefault, EnvironmentValue, Known, Membership, PoolId, Service, ServiceId, ServiceNetwork,
+    StartedBy, Topology,
 };
 
 const RUNS_AS: &str = "the user that the service's product runs as";
@@ -43,6 +44,9 @@ pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
             }
             service.find_secrets();
             ulimits(&needs, spec, &mut service);
+            if topology.has_default(EditionDefault::SharedMemory) {
+                shared_memory(&needs, &mut service);
+            }
             for row in needs.limits(&needs.facts.sysctls) {
                 for node in &service.placement {
                     let value =
@@ -77,6 +81,16 @@ fn ulimits(needs: &Needs<'_>, spec: &document::Service, service: &mut Service) {
         let limit = Ulimit { soft: row.value, hard };
         service.options.ulimits.push((name.to_owned(), limit));
         record(service, "ulimits", format!("{name}={limit}"));
+    }
+}
+
+fn shared_memory(needs: &Needs<'_>, service: &mut Service) {
+    if let Some(size) = needs.facts.shm_size
+        && service.is_container()
+        && service.options.shm_size.is_none()
+    {
+        service.options.shm_size = Some(size);
+        record(service, "shm-size", size.to_string());
     }
 }
 

@@ -106,6 +106,7 @@
 #   --load IMAGE BUILD           read such an archive, and keep it if it is that build
 #   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
 #                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
+#   --logins WORK                `restrict` sshd to keys for two minutes, `confirm` that from a new connection, or `revert` it
 #   --record                     store the records on standard input
 #   --revert                     bring back the earlier firewall instead of confirming the new one
 #
@@ -134,6 +135,8 @@ NODE='' ADDRESSES='' MODES='' ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STA
 BUILT='' ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=() KERNEL_MODULES='' SELINUX_BOOLEANS='' TAKES_OVER='' NAMES=() PORTS=() MOUNTS=() NETWORKS=()
 # With a mesh, ADDRESSES is the address in the tunnel, and this one tells the machine from others.
 MACHINE_ADDRESS=''
+# The defaults of an edition.
+ALLOWS_ONLY_KEYS='' SYNCHRONISES_CLOCK=''
 # From kubernetes.conf. KUBERNETES is the name of its host process.
 KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
 K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_ENTRANCES='' K8S_FIXED=() K8S_CHECKSUMS=()
@@ -335,6 +338,7 @@ declare -A ACTIONS=(
     [save]='1 save_build reads'
     [load]='2 load_build changes'
     [maintain]='1 maintain changes'
+    [logins]='1 logins_action changes'
     [record]='0 write_records changes'
     [revert]='0 revert_firewall changes'
 )
@@ -2504,6 +2508,8 @@ apt_version() { # PACKAGE
     apt-cache madison "$1" 2>/dev/null | cut -d'|' -f2 | tr -d ' ' | grep -E "^([0-9]+:)?${ENGINE//./\\.}([^0-9]|\$)" | head -n1
 }
 
+package_for() { if command -v apt-get >/dev/null 2>&1; then echo "$1"; else echo "$2"; fi; } # NAME with apt, NAME with dnf
+
 download() { # URL FILE
     if command -v curl >/dev/null 2>&1; then curl -fsSL -o "$2" "$1"; else wget -qO "$2" "$1"; fi
 }
@@ -3908,6 +3914,42 @@ unlock() { change_lock release_lock; }
 
 take_lock() { if [ -n "$HOLDER" ]; then change_lock take_lock_over; else usage; fi; }
 
+# --- the drop-in for sshd --------------------------------------------------------------------------------------------
+# Owns its two forms. Until the confirmation, it only includes a file in /run, so that a reboot brings the passwords back too.
+
+# sshd takes the first value of each setting, and cloud-init writes 50-cloud-init.conf. Source: sshd_config(5).
+SSHD_DROP_IN=/etc/ssh/sshd_config.d/00-rancher-gen.conf
+UNCONFIRMED_LOGINS=/run/rancher-gen-logins/sshd.conf
+# Before OpenSSH 8.7, the last two are separate settings.
+ONLY_KEYS=('PasswordAuthentication no' 'KbdInteractiveAuthentication no' 'ChallengeResponseAuthentication no')
+
+has_confirmed_logins() { file_has_line "$SSHD_DROP_IN" "${ONLY_KEYS[0]}"; }
+
+has_unconfirmed_logins() { [ -e "$UNCONFIRMED_LOGINS" ]; }
+
+write_unconfirmed_logins() {
+    write_file "$UNCONFIRMED_LOGINS" "${ONLY_KEYS[@]}" # never empty
+    write_file "$SSHD_DROP_IN" "Include ${UNCONFIRMED_LOGINS%/*}/*.conf"
+}
+
+write_confirmed_logins() {
+    write_file "$SSHD_DROP_IN" '# Written by rancher-gen deploy, after a login with a key. It stays after an uninstall.' "${ONLY_KEYS[@]}" # never empty
+    remove_file "$UNCONFIRMED_LOGINS"
+}
+
+forget_unconfirmed_logins() {
+    if ! has_confirmed_logins; then remove_for_good "$SSHD_DROP_IN"; fi
+    remove_file "$UNCONFIRMED_LOGINS"
+}
+
+# A unit of its own outlasts the connection.
+# shellcheck disable=SC2016 # the inner shell expands it
+schedule_return_of_passwords() { # NAME of the timer; UNIT of sshd
+    local timer=$1 sshd_unit=$2
+    run systemd-run --unit="$timer" --on-active="$WAY_BACK" --timer-property=AccuracySec=1s \
+        /bin/sh -c 'unlink "$0" && systemctl try-reload-or-restart "$1"' "$UNCONFIRMED_LOGINS" "$sshd_unit"
+}
+
 # --- the machine that was installed ----------------------------------------------------------------------------------
 # Owns its record, which tells it from a machine with a copy of its disk.
 
@@ -4491,6 +4533,17 @@ has_unloaded_rules() { [ -n "$INTERRUPTED" ] && ! file_has_line "$ROOT$UNFINISHE
 mark_unfinished() { [ -e "$ROOT$UNFINISHED" ] || mark_rules_loaded; }
 
 mark_finished() { remove_file "$ROOT$UNFINISHED"; }
+
+# --- the known security updates --------------------------------------------------------------------------------------
+# Owns their cache. apt needs seconds for that list, and the watcher asks each minute.
+
+KNOWN_UPDATES=/run/rancher-gen-security-updates
+APT_STATE=(/var/lib/dpkg/status /var/lib/apt/lists)
+
+# Fails if apt has changed since they were noted.
+print_known_updates() { [[ $KNOWN_UPDATES -nt ${APT_STATE[0]} && $KNOWN_UPDATES -nt ${APT_STATE[1]} ]] && print_file "$KNOWN_UPDATES"; }
+
+note_known_updates() { change_lock replace_file 022 "$KNOWN_UPDATES" "$1"; } # LINES
 
 # --- active members --------------------------------------------------------------------------------------------------
 # Owns the question which member of a service is the active one, and which targets HAProxy has.
@@ -5441,6 +5494,54 @@ tell_large_mtu() {
     done
 }
 
+# --- logins with a password ------------------------------------------------------------------------------------------
+# Owns the questions whether they can be turned off, and who depends on them.
+
+SSHD_CONFIG=/etc/ssh/sshd_config SHADOW=/etc/shadow
+
+can_restrict_logins() {
+    [ -n "$ALLOWS_ONLY_KEYS" ] && ! has_confirmed_logins || return 1
+    grep -qsiE '^[[:space:]]*Include[[:space:]]+(/etc/ssh/)?sshd_config\.d/\*\.conf' "$SSHD_CONFIG" || return 1
+    has_unconfirmed_logins || sshd_accepts_passwords
+}
+
+has_authorized_key() { # USER
+    local user=$1 uid home path paths=()
+    IFS=: read -r _ _ uid _ _ home _ < <(getent passwd "$user")
+    read -ra paths < <(sshd -T -C "$(connection_of "$user")" 2>/dev/null | sed -n 's/^authorizedkeysfile //p')
+    for path in ${paths[@]+"${paths[@]}"}; do
+        path=${path//%h/"$home"} path=${path//%u/"$user"} path=${path//%U/"$uid"}
+        if [[ $path != /* ]]; then path=$home/$path; fi
+        if [ -f "$path" ] && grep -qE '^[^#]*(ssh|ecdsa)-[a-z0-9]' "$path"; then return 0; fi
+    done
+    return 1
+}
+
+connection_of() { echo "user=$1,host=localhost,addr=127.0.0.1"; } # USER
+
+# A `Match` block overrides both the drop-in and the options of `sshd`.
+depends_on_password() { # USER
+    local user=$1 connection
+    connection=$(connection_of "$user")
+    if [ "$user" = root ] && ! has_line "$(sshd -T -C "$connection" 2>/dev/null)" 'permitrootlogin yes'; then return 1; fi
+    sshd_accepts_passwords -C "$connection" && ! sshd_accepts_passwords -C "$connection" "${ONLY_KEYS[@]/#/-o}" && ! has_authorized_key "$user"
+}
+
+report_logins() {
+    local user password unit
+    can_restrict_logins || return 0
+    report restricts-logins true
+    while IFS=: read -r user password _; do
+        # The deployment proves the login of its own user, whose key can also come from a certificate or a command.
+        if [[ -z $password || $password == [\!*]* || $user == "${SUDO_USER:-root}" ]]; then continue; fi
+        if depends_on_password "$user"; then report_text password-users "$user"; fi
+    done <"$SHADOW"
+    # A directory need not list its users.
+    for unit in sssd nslcd winbind; do
+        if unit_is_active "$unit.service"; then report_text password-users "the users of $unit"; fi
+    done
+}
+
 # --- the machine -----------------------------------------------------------------------------------------------------
 # Owns the facts that tell this machine from others, whatever its name and address are.
 
@@ -5460,10 +5561,15 @@ report_machine() {
     if find_installed_address; then report_string installed-address "$INSTALLED_ADDRESS"; fi
 }
 
-# Debian writes reboot-required for a kernel only if unattended-upgrades is installed.
+REBOOT_REQUIRED=/run/reboot-required
+
+# Debian writes that file for a kernel only if unattended-upgrades is installed.
+update_needs_reboot() {
+    [ -e "$REBOOT_REQUIRED" ] || [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]
+}
+
 needs_reboot() {
-    if is_reboot_due || [ -e /run/reboot-required ] || runs_replaced_files; then return 0; fi
-    if [ -n "$(find /boot -maxdepth 1 -name 'vmlinu*' -newerct "@$(sed -n 's/^btime //p' /proc/stat)" 2>/dev/null)" ]; then return 0; fi
+    if is_reboot_due || update_needs_reboot || runs_replaced_files; then return 0; fi
     [[ $(needs-restarting -r 2>/dev/null; dnf needs-restarting -C -r 2>/dev/null) == *'Reboot is required'* ]]
 }
 
@@ -5609,14 +5715,50 @@ visit_sites() { # REQUESTS
     done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
 }
 
+# --- automatic updates and the time service --------------------------------------------------------------------------
+# Owns the questions whether the node has them, and which updates they leave out.
+
+APT_SETTINGS=/etc/apt/apt.conf.d/52rancher-gen
+
+# A masked timer is the administrator's choice.
+allows_automatic_updates() { ! [ "$UNITS/apt-daily-upgrade.timer" -ef /dev/null ]; }
+
+wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates; }
+
+has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
+
+# Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
+held_security_updates() {
+    local packages
+    if ! packages=$(print_known_updates); then
+        packages=$(waiting_security_updates) || return 1
+        note_known_updates "$packages"
+    fi
+    grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages" || true
+}
+
+TIMESYNCD=/lib/systemd/systemd-timesyncd
+
+lacks_time_service() {
+    [ -n "$SYNCHRONISES_CLOCK" ] && [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
+}
+
+# timedatectl does not offer a masked service.
+has_stopped_time_service() {
+    local answer
+    [ -n "$SYNCHRONISES_CLOCK" ] && has_unsynchronised_clock || return 1
+    answer=$(timeout 5 timedatectl show -p CanNTP -p NTP 2>/dev/null)
+    has_line "$answer" CanNTP=yes && has_line "$answer" NTP=no
+}
+
 # --- the upkeep of the operating system ------------------------------------------------------------------------------
 # Owns the answers about sshd, the clock, waiting updates, and processes that run replaced files. `init --from` also runs this file.
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
-sshd_accepts_passwords() {
+sshd_accepts_passwords() { # [OPTIONS] of sshd
     local settings
-    settings=$'\n'$(sshd -T 2>/dev/null)$'\n'
+    settings=$'\n'$(sshd -T "$@" 2>/dev/null)$'\n'
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
     [[ $settings == *$'\npasswordauthentication yes\n'* ||
         ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
@@ -5644,20 +5786,21 @@ has_unsynchronised_clock() {
 
 # Prints the packages, as far as the lists of apt know them. It downloads nothing.
 waiting_security_updates() {
+    local simulation
     command -v apt-get >/dev/null 2>&1 || return 0
-    timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null | awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }'
+    simulation=$(timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null) || return 1
+    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }' <<<"$simulation"
 }
 
 # Prints a program or a library that an update has replaced since the start of a host process.
 replaced_file_of() { # PROCESS
-    local group process
+    local group process maps=()
     group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
     [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
-    while read -r process; do
-        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }' \
-            "$PROCESS_FILES/$process/maps" 2>/dev/null && return 0
-    done <"$CONTROL_GROUPS$group/cgroup.procs"
-    return 1
+    while read -r process; do maps+=("$PROCESS_FILES/$process/maps"); done <"$CONTROL_GROUPS$group/cgroup.procs"
+    # awk would stop at a process that has ended meanwhile.
+    cat /dev/null ${maps[@]+"${maps[@]}"} 2>/dev/null |
+        awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }'
 }
 
 runs_replaced_files() {
@@ -6611,6 +6754,7 @@ CHECKS=(
     'check_backups status'
     'check_disks status'
     'check_proxy_certificates status'
+    'check_pending_restart status'
     'check_maintenance status'
     'check_upkeep status'
     'check_watcher status'
@@ -7266,9 +7410,10 @@ explain_blocked_connections() { # FAILED...
 
 # --- the upkeep of the operating system ------------------------------------------------------------------------------
 # Owns the warnings about it. They are slow and never urgent, so only `rancher-gen status` asks for them.
+# Automatic updates make a pending restart an alert, because no person has seen the update.
 
 check_upkeep() {
-    local port packages name path
+    local port packages
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
     if port=$(public_port_with_passwords); then
         report_row problems upkeep passwords \
@@ -7282,12 +7427,35 @@ check_upkeep() {
         report_row problems upkeep updates \
             "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
+    if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
+}
+
+check_pending_restart() {
+    local packages
+    if [ -n "$HOLDER" ] || ! has_automatic_updates; then return; fi
+    if update_needs_reboot; then
+        alert_restart - 'an update needs a reboot' 'To reboot one node after another' --if-needed
+    fi
+    check_replaced_files alert_restart
+    if ! packages=$(held_security_updates); then
+        undecided restart held-updates
+    elif [ -n "$packages" ]; then
+        alert_restart held-updates "the security update of ${packages//$'\n'/, } waits, because it restarts a service" \
+            'To install it on one node after another' '--upgrade --if-needed'
+    fi
+}
+
+check_replaced_files() { # FUNCTION that reports one
+    local report_function=$1 name path
     for name in $INSTALLED_PROCESSES; do
-        if path=$(replaced_file_of "$name"); then
-            report_row problems upkeep "$name" "$name still runs the earlier $path, which an update has replaced. To use the new one: $(operator_command reboot --if-needed)"
-        fi
+        path=$(replaced_file_of "$name") || continue
+        "$report_function" "$name" "$name still runs the earlier $path, which an update has replaced" 'To use the new one' --if-needed
     done
 }
+
+warn_of_restart() { report_row problems upkeep "$1" "$2. $3: $(operator_command reboot "$4")"; } # NAME PROBLEM PURPOSE OPTIONS
+
+alert_restart() { broken_promise restart "$1" "$2" "$3" "$(operator_command reboot "$4")" repairs; } # NAME PROBLEM PURPOSE OPTIONS
 
 # --- the watcher of the alerts ---------------------------------------------------------------------------------------
 # Owns the check that it works.
@@ -9070,6 +9238,8 @@ files() {
     alert_files
     # After the files of the distribution, and before those of an administrator, who may have chosen a higher limit.
     goes "$HERE/sysctl.conf" /etc/sysctl.d/59-rancher-gen.conf
+    # After 50unattended-upgrades, which the package brings.
+    goes "$HERE/apt.conf" "$APT_SETTINGS"
     goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
     goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
@@ -9588,6 +9758,13 @@ start_engine() {
     die "$told"
 }
 
+# containerd reads its limits at its start, and running containers outlive it. Some units of Docker require it, and would restart too.
+apply_limits_of_containerd() {
+    local drop_in=containerd.service.d/rancher-gen.conf
+    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] || return 0
+    if unit_is_active containerd.service; then run systemctl restart --job-mode=ignore-dependencies containerd.service; fi
+}
+
 # --- the firewall ----------------------------------------------------------------------------------------------------
 # Owns the calls of firewall.sh that load it.
 
@@ -9772,6 +9949,12 @@ lacks_packages() {
         command -v wg >/dev/null 2>&1 || missing+=(wireguard-tools)
         if lacks_wireguard; then missing+=(wireguard-go); fi
     fi
+    if wants_automatic_updates && ! command -v unattended-upgrade >/dev/null 2>&1; then missing+=(unattended-upgrades); fi
+    if lacks_time_service; then missing+=("$(package_for systemd-timesyncd chrony)"); fi
+    # restic starts ssh, which newer packages of sshd do not bring.
+    if ! command -v ssh >/dev/null 2>&1 && grep -qs '^REPOSITORY=.\?sftp:' "$HERE"/backups/*/backup.conf; then
+        missing+=("$(package_for openssh-client openssh-clients)")
+    fi
     if lacks_nvme_tool; then missing+=(nvme-cli); fi
     # On other nodes, the packages of the engine bring iptables.
     if [ -e "$HERE/iptables/firewall.sh" ] && { ! has_engine || [ -n "$PROCESSES" ]; }; then
@@ -9857,6 +10040,9 @@ install_packages() { # [PACKAGE]: only this one
         printf '%s\n' "$told" | tail -n 12 | sed 's/^/    /' >&2
         if [[ " $names " == *' restic '* ]] && ! command -v apt-get >/dev/null 2>&1; then
             echo "    The Red Hat family has restic in EPEL. On Rocky Linux and AlmaLinux: dnf install epel-release" >&2
+        fi
+        if [[ " $names " == *' unattended-upgrades '* ]]; then
+            echo "    For a node without automatic updates: systemctl mask apt-daily-upgrade.timer" >&2
         fi
         die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
     fi
@@ -10083,6 +10269,27 @@ control() { # ACTION UNIT: ends when systemd has done it
 unit_failed() { # UNIT
     explain_unit "$1"
     advise
+}
+
+# --- automatic updates and the time service --------------------------------------------------------------------------
+# Owns their start. Their packages are installed by now, except in a dry run.
+
+start_automatic_updates() {
+    local unit
+    wants_automatic_updates || return 0
+    # The service delays a shutdown until a running update has ended.
+    for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
+        if unit_is_enabled "$unit" || [ "$UNITS/$unit" -ef /dev/null ]; then continue; fi
+        mark_changed
+        run systemctl enable --now "$unit"
+    done
+}
+
+start_time_service() {
+    local told
+    lacks_time_service || has_stopped_time_service || return 0
+    mark_changed
+    try_to_run timedatectl set-ntp true || say "  note: the clock is not synchronised, because $told"
 }
 
 # --- images that come and go -----------------------------------------------------------------------------------------
@@ -10653,6 +10860,9 @@ note_state_before_change() {
 provide_for_services() {
     remember_addresses
     set_sysctls
+    apply_limits_of_containerd
+    start_time_service
+    start_automatic_updates
     create_folders
     give_volumes
     install_certificates
@@ -12251,6 +12461,61 @@ run_now() { # JOB
     start_job "$1"
 }
 
+# --- install.sh --logins ---------------------------------------------------------------------------------------------
+# Owns the order in which sshd is restricted to keys. Only a deployment does that, because it can prove a new login.
+
+LOGINS_TIMER=rancher-gen-logins
+
+# Debian names it ssh, and has sshd as an alias only while that is enabled.
+sshd_unit() { if [ "$(property ssh.service LoadState)" = loaded ]; then echo ssh.service; else echo sshd.service; fi; }
+
+reload_sshd() {
+    run systemctl try-reload-or-restart "$(sshd_unit)"
+    # The signal returns at once. sshd then starts anew, and refuses connections for a moment.
+    sleep 2
+}
+
+stop_return_of_passwords() {
+    change systemctl stop "$LOGINS_TIMER.timer" 2>/dev/null
+    reset_failed_units "$LOGINS_TIMER.service"
+}
+
+restrict_logins() {
+    stop_return_of_passwords
+    schedule_return_of_passwords "$LOGINS_TIMER" "$(sshd_unit)"
+    write_unconfirmed_logins
+    # sshd would end at a reload with wrong settings.
+    run sshd -t
+    reload_sshd
+}
+
+confirm_logins() {
+    stop_return_of_passwords
+    has_unconfirmed_logins || die "too late: sshd has its earlier settings again"
+    write_confirmed_logins
+    if sshd_accepts_passwords; then
+        say "  note: sshd still accepts passwords, because a line before the \`Include\` in $SSHD_CONFIG allows them. Remove it, and reload sshd"
+    fi
+}
+
+revert_logins() {
+    forget_unconfirmed_logins
+    if sshd -t 2>/dev/null; then reload_sshd; fi
+    stop_return_of_passwords
+}
+
+logins_action() { # WORK
+    local work=$1
+    if ! live || [ -n "$DRY" ]; then die "--logins is for the running host, without --root and --dry-run"; fi
+    right_host
+    case $work in
+    restrict) restrict_logins ;;
+    confirm) confirm_logins ;;
+    revert) revert_logins ;;
+    *) usage ;;
+    esac
+}
+
 # --- maintenance of the installed version ---------------------------------------------------------------------------
 # Owns the updates of the system, the reboot, and restarts on request.
 
@@ -12735,6 +13000,7 @@ inspect_all() {
     report_tunnel
     report_mesh_change
     report_versions
+    report_logins
     run_checks
     install_all
     report_new_secrets

@@ -1,0 +1,35 @@
+# --- automatic updates and the time service --------------------------------------------------------------------------
+# Owns the questions whether the node has them, and which updates they leave out.
+
+APT_SETTINGS=/etc/apt/apt.conf.d/52rancher-gen
+
+# A masked timer is the administrator's choice.
+allows_automatic_updates() { ! [ "$UNITS/apt-daily-upgrade.timer" -ef /dev/null ]; }
+
+wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates; }
+
+has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
+
+# Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
+held_security_updates() {
+    local packages
+    if ! packages=$(print_known_updates); then
+        packages=$(waiting_security_updates) || return 1
+        note_known_updates "$packages"
+    fi
+    grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages" || true
+}
+
+TIMESYNCD=/lib/systemd/systemd-timesyncd
+
+lacks_time_service() {
+    [ -n "$SYNCHRONISES_CLOCK" ] && [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
+}
+
+# timedatectl does not offer a masked service.
+has_stopped_time_service() {
+    local answer
+    [ -n "$SYNCHRONISES_CLOCK" ] && has_unsynchronised_clock || return 1
+    answer=$(timeout 5 timedatectl show -p CanNTP -p NTP 2>/dev/null)
+    has_line "$answer" CanNTP=yes && has_line "$answer" NTP=no
+}
