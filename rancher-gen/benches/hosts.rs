@@ -1,6 +1,6 @@
 //! `diff --rules`, `rules open` and `audit` for hosts with 5,000 rules: `cargo bench -p rancher-gen --bench hosts`.
 //!
-//! The goals are 2 seconds and 200 MiB for a diff, and 1 second for the open ports. `docs/performance.md` has the results.
+//! The goals are 2 seconds and 200 MiB for a diff, and 1 second for the open ports. `docs/reference/performance.md` has the results.
 
 #![allow(clippy::print_stdout, clippy::unwrap_used, missing_docs)]
 

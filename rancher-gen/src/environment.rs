@@ -58,7 +58,7 @@ pub fn check_folder(folder: &Path, chosen: Option<&str>) -> Result<(), Error> {
                 .and(concat!(
                     "to rename an environment, see ",
                     env!("CARGO_PKG_REPOSITORY"),
-                    "/blob/main/docs/environments.md#environments-do-not-mix"
+                    "/blob/main/docs/configuration/environments.md#environments-do-not-mix"
                 )))
         }
         _ => Ok(()),

@@ -72,7 +72,7 @@ fn plan_shows_what_the_step_changes() {
 
 #[test]
 fn the_manual_lists_each_default() {
-    let page = fs::read_to_string(top().join("docs/editions.md")).unwrap();
+    let page = fs::read_to_string(top().join("docs/configuration/editions.md")).unwrap();
     for default in EditionDefault::ALL {
         assert_says(&page, &format!("| `{}` |", default.id()));
     }

@@ -72,7 +72,7 @@ fn the_installer_has_the_actions_of_the_table() {
 fn uninstall_and_the_manual_have_the_records_of_the_table() {
     let (mut forgotten, mut on_disk, mut in_memory) = (String::new(), String::new(), String::new());
     for [path, owner, end, contents] in table("records.txt") {
-        let owner = format!("[{owner}.sh](../templates/node/{owner}.sh)");
+        let owner = format!("[{owner}.sh](../../templates/node/{owner}.sh)");
         match end.as_str() {
             "boot" => writeln!(in_memory, "| `{path}` | {contents} | {owner} |"),
             "stays" => writeln!(on_disk, "| `{path}` | {contents} | stays | {owner} |"),
@@ -85,8 +85,8 @@ fn uninstall_and_the_manual_have_the_records_of_the_table() {
         }
     }
     check_lines("templates/node/state/all.sh", "RECORDS_TO_FORGET=(", ")", &forgotten);
-    check_lines("docs/node.md", "| --- | --- | --- | --- |", "\n", &on_disk);
-    check_lines("docs/node.md", "| :-- | --- | --- |", "\n", &in_memory);
+    check_lines("docs/reference/node-records.md", "| --- | --- | --- | --- |", "\n", &on_disk);
+    check_lines("docs/reference/node-records.md", "| :-- | --- | --- |", "\n", &in_memory);
 }
 
 #[test]
@@ -105,9 +105,9 @@ fn the_checks_the_watcher_and_the_manual_have_the_problems_of_the_table() {
     check_lines("templates/node/checks/all.sh", "CHECKS=(", ")", &checks);
     let line = format!("PROMISES='{}'\n", promises.join(" "));
     check_lines("templates/alerts/message.sh", "# Generated from", "\n", &line);
-    let promise = "The node [differs from its deployment](promises.md#the-checks). The alert ends with the command that repairs it, or that shows the cause.";
+    let promise = "The node [differs from its deployment](between-deployments.md#the-checks). The alert ends with the command that repairs it, or that shows the cause.";
     let rows = format!("| --- | --- |\n{alerts}| `{}` | {promise} |\n", promises.join("`, `"));
-    check_lines("docs/alerts.md", "| kind | problem |", "\n", &rows);
+    check_lines("docs/operation/alerts.md", "| kind | problem |", "\n", &rows);
 }
 
 #[test]

@@ -14,9 +14,9 @@ use crate::support::examples::top;
 
 #[test]
 fn the_reference_is_current() {
-    current("docs/topology-file.md", &topology_file());
-    current("docs/commands.md", &commands());
-    current("docs/compose-keys.md", &compose_keys());
+    current("docs/reference/topology-file.md", &topology_file());
+    current("docs/reference/commands.md", &commands());
+    current("docs/reference/compose-keys.md", &compose_keys());
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn topology_file() -> String {
 fn compose_keys() -> String {
     let mut out = String::from(
         "# Compose keys\n\nThe keys of a service in a compose file, and what to write in a topology file. \
-         [Containers](containers.md) explains them.\nThis page is generated from the table that `validate`, `render` and \
+         [Containers](../configuration/containers.md) explains them.\nThis page is generated from the table that `validate`, `render` and \
          `audit` use.\n\n| Compose | in a topology file | needs Docker | `audit` compares the option |\n| --- | --- | --- | --- |\n",
     );
     let mut keys = SERVICE_KEYS.to_vec();

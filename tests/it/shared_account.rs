@@ -185,7 +185,7 @@ fn the_manual_names_each_right_without_a_limit() {
     let open: Vec<&Value> = policy["Statement"].as_array().unwrap().iter().filter(is_open).collect();
     assert_eq!(open.len(), 3);
     for action in open.iter().flat_map(|own| own["Action"].as_array().unwrap()) {
-        assert!(include_str!("../../docs/aws-permissions.md").contains(action.as_str().unwrap()), "{action}");
+        assert!(include_str!("../../docs/aws/permissions.md").contains(action.as_str().unwrap()), "{action}");
     }
 }
 

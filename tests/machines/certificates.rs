@@ -26,7 +26,7 @@ fn certificates_are_checked_installed_renewed_and_removed() {
     assert_says(&run(&format!("! {}", with("/other"))), "it has another authority");
     assert_eq!(processes(), before);
 
-    // The steps of docs/secrets.md for a new authority.
+    // The steps of docs/configuration/secrets.md for a new authority.
     run("cat /other/ca.crt >>/pki/ca.crt");
     run(&with("/pki"));
     run("cat /pki/ca.crt >>/other/ca.crt");

@@ -1,4 +1,4 @@
-//! The cost of the most frequent deployment. docs/performance.md has the present counts.
+//! The cost of the most frequent deployment. docs/reference/performance.md has the present counts.
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;

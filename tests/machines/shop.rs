@@ -75,7 +75,7 @@ impl Shop {
 
     /// Runs an event that must keep the data. Prints and returns the longest time in which the shop did not answer.
     #[track_caller]
-    #[allow(clippy::print_stdout, reason = "the seconds go into docs/performance.md")]
+    #[allow(clippy::print_stdout, reason = "the seconds go into docs/reference/performance.md")]
     pub(crate) fn event(&mut self, name: &str, event: impl FnOnce(&mut Self)) -> Duration {
         let sold = self.sold();
         let mark = format!("create table \"{name}\" ()");

@@ -1,4 +1,4 @@
-//! The commands in docs/ansible.md bring rendered files to complete machines without Ansible.
+//! The commands in docs/operation/ansible.md bring rendered files to complete machines without Ansible.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -28,7 +28,7 @@ services:
 
 /// The block of commands on the page that begins with these words.
 fn commands(beginning: &str) -> String {
-    let page = fs::read_to_string(top().join("docs/ansible.md")).unwrap();
+    let page = fs::read_to_string(top().join("docs/operation/ansible.md")).unwrap();
     let blocks = page.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
     blocks.into_iter().find(|block| block.starts_with(beginning)).unwrap().to_owned()
 }

@@ -104,7 +104,7 @@ impl Folder {
     }
 }
 
-/// Writes the override file of docs/aws-changes.md, which lets Terraform destroy the load balancers.
+/// Writes the override file of docs/aws/changes.md, which lets Terraform destroy the load balancers.
 pub fn lift_guards(folder: &Path, topology: &Topology) {
     let block = |balancer: &LoadBalancer| {
         let (kind, name) = (if balancer.kind.is_v2() { "aws_lb" } else { "aws_elb" }, &balancer.name);

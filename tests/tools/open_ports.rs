@@ -7,7 +7,7 @@ use crate::support::tools::against_schema;
 
 #[test]
 fn the_output_is_as_documented() {
-    let page = std::fs::read_to_string(top().join("docs/open-ports.md")).unwrap();
+    let page = std::fs::read_to_string(top().join("docs/guides/open-ports.md")).unwrap();
     let printed = open(&host("docker-29"), &[]).out;
     assert!(printed.contains("172.17.0.2:80") && page.contains(&printed), "{printed}");
     for name in ["calico", "docker-28.5", "fail2ban-1.0", "ufw-0.36"] {

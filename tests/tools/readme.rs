@@ -24,7 +24,7 @@ use crate::support::fixtures::readme::{CodeBlock, PAGES, code_blocks, pages, sta
 #[test]
 fn commands_print_what_the_pages_show() {
     let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
-    let named = ["README.md", "docs/getting-started.md", "docs/troubleshooting.md"];
+    let named = ["README.md", "docs/getting-started/tour.md", "docs/troubleshooting.md"];
     let mut problems = Vec::new();
     for page in pages(&named, "docs") {
         let shown = fs::read_to_string(&page).unwrap();

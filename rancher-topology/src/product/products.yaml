@@ -1,4 +1,4 @@
-# The known products. A row has the keys of an entry under `products` in a topology file: see docs/products.md.
+# The known products. A row has the keys of an entry under `products` in a topology file: see docs/configuration/known-products.md.
 #
 # To add or correct a product, change its row and run `cargo test -p rancher-topology --lib product`. Rendered firewalls follow the
 # ports of a row, so a new port of a released product needs a `feature`.

@@ -228,7 +228,7 @@ impl Topology {
             "its data is lost except for a final snapshot, and its node is stopped. `prevent_destroy` stops the plan only \
              while the pool has a `data-disk`. First move the services, and see ",
             env!("CARGO_PKG_REPOSITORY"),
-            "/blob/main/docs/aws-disks.md#remove-a-disk"
+            "/blob/main/docs/aws/disks.md#remove-a-disk"
         );
         [
             described("data disk", "aws_ebs_volume", volume, Some((Effect::Deleted, removal))),

@@ -48,7 +48,7 @@ impl Topology {
             let removal = concat!(
                 "S3 deletes no bucket that has logs. Keep the bucket outside Terraform, or empty it: see ",
                 env!("CARGO_PKG_REPOSITORY"),
-                "/blob/main/docs/aws-logs-and-keys.md#remove-the-logs"
+                "/blob/main/docs/aws/logs-and-keys.md#remove-the-logs"
             );
             all.push(described("log bucket", "aws_s3_bucket", Vec::new(), Some((Effect::Refused, removal))));
             let days = self.retention("/rule/0/expiration/0/days");

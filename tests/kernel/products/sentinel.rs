@@ -12,7 +12,7 @@ use crate::support::wait::eventually;
 
 const ADDRESSES: [&str; 3] = ["10.0.1.10", "10.0.1.11", "10.0.1.12"];
 
-const MANUAL: &str = include_str!("../../../docs/products.md");
+const MANUAL: &str = include_str!("../../../docs/configuration/known-products.md");
 
 const START: &str = "bash prepare.person.sh; docker compose -f compose.yaml up -d";
 

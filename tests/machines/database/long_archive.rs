@@ -115,7 +115,7 @@ fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
     servers.assert_orders_on_all("1");
 }
 
-/// The bucket of docs/backups.md, and a second one for the rescue.
+/// The bucket of docs/operation/backups.md, and a second one for the rescue.
 const SETUP_OF_BUCKETS: &str = r#"
 s3 admin PUT shop-backups -H 'x-amz-bucket-object-lock-enabled: true'
 s3 admin PUT 'shop-backups?object-lock=' --data '<ObjectLockConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>365</Days></DefaultRetention></Rule></ObjectLockConfiguration>'

@@ -178,7 +178,7 @@ fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
+#[expect(clippy::print_stdout, reason = "docs/reference/performance.md has this figure")]
 fn lose_all(shop: &mut Shop, roles: &[String]) {
     // The storage has to have worked: an earlier accident can have begun a new archive just now.
     eventually("an archive", || {

@@ -56,7 +56,7 @@ fn reboots_a_dead_leader_and_a_total_loss_keep_all_orders() {
     shop.assert_whole();
 }
 
-#[expect(clippy::print_stdout, reason = "docs/performance.md has this figure")]
+#[expect(clippy::print_stdout, reason = "docs/reference/performance.md has this figure")]
 fn switch_over(shop: &Shop, command: &str) {
     let leader = shop.assert_whole().remove(0);
     let start = Instant::now();

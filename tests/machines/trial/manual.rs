@@ -26,14 +26,14 @@ fn write_application(page: &Page) {
 
 #[test]
 fn getting_started() {
-    let page = Page::open("getting-started.md");
+    let page = Page::open("getting-started/tour.md");
     build_shop(&page.laptop);
     page.finish();
 }
 
 #[test]
 fn trial() {
-    let mut page = Page::open("trial.md");
+    let mut page = Page::open("getting-started/trial.md");
     page.run_until("trial up");
     page.laptop.copy_example("hello");
     page.laptop.build("busybox:1.37", "RUN ln -s /bin/busybox /bin/httpd", &page.laptop.project());
@@ -109,7 +109,7 @@ fn drift() {
 
 #[test]
 fn operation() {
-    let page = Page::open("operation.md");
+    let page = Page::open("operation/deployments.md");
     build_shop(&page.laptop);
     page.prepare(COMMIT);
     page.prepare("rancher-gen deploy");
@@ -118,7 +118,7 @@ fn operation() {
 
 #[test]
 fn jobs() {
-    let page = Page::open("jobs.md");
+    let page = Page::open("configuration/jobs.md");
     page.laptop.build_database("postgres:17.6");
     page.laptop.build_application("example/shop", "1.0.0");
     let broken =
@@ -130,7 +130,7 @@ fn jobs() {
 
 #[test]
 fn backups() {
-    let page = Page::open("backups.md");
+    let page = Page::open("operation/backups.md");
     build_shop(&page.laptop);
     page.prepare("rancher-gen deploy");
     page.finish();
@@ -138,7 +138,7 @@ fn backups() {
 
 #[test]
 fn alerts() {
-    let page = Page::open("alerts.md");
+    let page = Page::open("operation/alerts.md");
     page.laptop.build_application("example/shop", "1.0.0");
     page.prepare("rancher-gen deploy");
     page.finish();
@@ -146,7 +146,7 @@ fn alerts() {
 
 #[test]
 fn maintenance() {
-    let page = Page::open("maintenance.md");
+    let page = Page::open("operation/maintenance.md");
     page.laptop.build_application("example/shop", "1.0.0");
     page.prepare("rancher-gen deploy");
     page.finish();
@@ -154,7 +154,7 @@ fn maintenance() {
 
 #[test]
 fn refusals() {
-    let page = Page::open("refusals.md");
+    let page = Page::open("reference/refusals.md");
     page.laptop.build_database("postgres:17.6");
     page.prepare("rancher-gen deploy");
     page.finish();
@@ -162,7 +162,7 @@ fn refusals() {
 
 #[test]
 fn promises() {
-    let page = Page::open("promises.md");
+    let page = Page::open("operation/between-deployments.md");
     page.laptop.build_script("example/club:1.0.0", "#!/bin/sh\nexec sleep infinity\n", "STOPSIGNAL KILL");
     let on_node = |script: &str| format!("ssh 203.0.113.17 '{script}'");
     // The disk has to be there before the service, and the first deployment creates the node.

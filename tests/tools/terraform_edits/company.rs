@@ -22,7 +22,7 @@ const PASSWORD: &str = "only-in-the-parameter";
 
 /// Checks that the manual's provider override refuses another account, and then allows the mock's account.
 fn restrict_staging(project: &Project, account: &Account) {
-    let mut blocks = include_str!("../../../docs/aws.md").split("```");
+    let mut blocks = include_str!("../../../docs/aws/cluster.md").split("```");
     let settings = blocks.find(|block| block.starts_with("hcl\nprovider")).unwrap().trim_start_matches("hcl");
     let own_file = project.path().join("staging/terraform/provider_override.tf");
     fs::write(&own_file, settings).unwrap();

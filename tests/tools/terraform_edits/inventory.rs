@@ -12,7 +12,7 @@ use crate::support::fixtures::terraform_edits::{Project, edited};
 use crate::support::terraform_state::values;
 use crate::support::tools::run;
 
-const MANUAL: &str = include_str!("../../../docs/aws-logs-and-keys.md");
+const MANUAL: &str = include_str!("../../../docs/aws/logs-and-keys.md");
 
 const WITHOUT_GUARDS: &str = r#"
 resource "aws_ebs_volume" "files" {

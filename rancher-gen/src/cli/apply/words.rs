@@ -196,7 +196,7 @@ pub(super) fn remedy(change: &ResourceChange) -> Option<&'static str> {
         (Resource::Setup(_), ..) => concat!(
             "after the apply, join each existing node: see ",
             env!("CARGO_PKG_REPOSITORY"),
-            "/blob/main/docs/aws.md#join-nodes-that-exist-already"
+            "/blob/main/docs/aws/cluster.md#join-nodes-that-exist-already"
         ),
         (_, Effect::Endangered, Cause::Changed(Setting::BackupDays, ..)) => {
             "to keep a backup, first copy it to a manual snapshot"

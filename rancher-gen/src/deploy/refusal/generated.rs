@@ -74,5 +74,5 @@ fn the_manual_has_the_table() {
         };
         let _ = writeln!(rows, "| `{id}` | {} | {option} |", refusal.cause());
     }
-    check_lines("docs/refusals.md", "| --- | --- | --- |", "\n", &rows);
+    check_lines("docs/reference/refusals.md", "| --- | --- | --- |", "\n", &rows);
 }

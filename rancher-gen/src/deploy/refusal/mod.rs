@@ -23,7 +23,7 @@ pub(super) const IN_SPITE_OF_THIS: &str = "To go on in spite of this";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Obstacle {
-    /// Its kind, such as `data-gone`. docs/refusals.md lists the ids.
+    /// Its kind, such as `data-gone`. docs/reference/refusals.md lists the ids.
     pub id: String,
     /// The same kind, as a value to match.
     #[serde(skip)]

@@ -84,12 +84,12 @@ refusals! {
     },
     DataGone {
         id: "data-gone",
-        cause: "A service's [data is gone](#data). If no other member has it, [`restore`](backups.md#restore) brings it back.",
+        cause: "A service's [data is gone](#data). If no other member has it, [`restore`](../operation/backups.md#restore) brings it back.",
         acceptance: Acceptance::Option("`--leave SERVICE`")
     },
     DataElsewhere {
         id: "data-elsewhere",
-        cause: "A service's data is [on another node](operation.md#a-service-moves-with-its-data), or in another folder.",
+        cause: "A service's data is [on another node](../operation/deployments.md#a-service-moves-with-its-data), or in another folder.",
         acceptance: Acceptance::Option("`--move SERVICE` or `--leave SERVICE`")
     },
     DataOutdated {
@@ -104,7 +104,7 @@ refusals! {
     },
     RestoreUnfinished {
         id: "restore-unfinished",
-        cause: "A [restore](backups.md#restore) was interrupted.",
+        cause: "A [restore](../operation/backups.md#restore) was interrupted.",
         acceptance: Acceptance::Option("`--leave SERVICE`")
     },
     BackupChoice {
@@ -114,12 +114,12 @@ refusals! {
     },
     BuildFailed {
         id: "build-failed",
-        cause: "An image cannot be [built or pushed](updates.md#build-from-source).",
+        cause: "An image cannot be [built or pushed](../operation/releases.md#build-from-source).",
         acceptance: Acceptance::Nothing
     },
     JobSkipped {
         id: "job-skipped",
-        cause: "A service waits for a job whose nodes are all skipped, and that [no other node can run](jobs.md#while-a-node-is-down).",
+        cause: "A service waits for a job whose nodes are all skipped, and that [no other node can run](../configuration/jobs.md#while-a-node-is-down).",
         acceptance: Acceptance::Nothing
     },
     CachePassword {
@@ -134,7 +134,7 @@ refusals! {
     },
     Quorum {
         id: "quorum",
-        cause: "A [reboot or restart](maintenance.md) would leave too few members.",
+        cause: "A [reboot or restart](../operation/maintenance.md) would leave too few members.",
         acceptance: Acceptance::Option("`--interrupt SERVICE`")
     },
     Voters {
@@ -149,7 +149,7 @@ refusals! {
     },
     KubernetesChange {
         id: "kubernetes-change",
-        cause: "A running [Kubernetes](kubernetes.md#refused-changes) cannot make this change.",
+        cause: "A running [Kubernetes](../configuration/kubernetes.md#refused-changes) cannot make this change.",
         acceptance: Acceptance::Option("`--interrupt kubernetes`")
     },
     KubernetesState {
@@ -234,7 +234,7 @@ refusals! {
     },
     FailedStatements {
         id: "failed-statements",
-        cause: "The database [does not accept](backups.md#a-dump-that-does-not-load) some statements of a dump.",
+        cause: "The database [does not accept](../operation/backups.md#a-dump-that-does-not-load) some statements of a dump.",
         acceptance: Acceptance::Node("a restore leaves out the statements of a dump that fail")
     },
     ShorterKeep {
@@ -249,32 +249,32 @@ refusals! {
     },
     DockerRules {
         id: "docker-rules",
-        cause: "The [iptables rules of Docker](promises.md#the-firewall) are gone on a node.",
+        cause: "The [iptables rules of Docker](../operation/between-deployments.md#the-firewall) are gone on a node.",
         acceptance: Acceptance::Planner("containers can fail to start, and to connect out")
     },
     HiddenData {
         id: "hidden-data",
-        cause: "A container [sees another folder](promises.md#the-data) than its node.",
+        cause: "A container [sees another folder](../operation/between-deployments.md#the-data) than its node.",
         acceptance: Acceptance::Planner("a replaced container no longer has the writes to its hidden folder")
     },
     TunnelClosed {
         id: "tunnel-closed",
-        cause: "The firewall would block the [WireGuard tunnel](guides/private-network.md) that carries the addresses of the nodes.",
+        cause: "The firewall would block the [WireGuard tunnel](../guides/private-network.md) that carries the addresses of the nodes.",
         acceptance: Acceptance::Planner("the nodes can lose each other once their tunnel is idle")
     },
     UnsafeVersion {
         id: "unsafe-version",
-        cause: "A new cluster would start with a [version that is known to lose data](products.md#versions-that-lose-data).",
+        cause: "A new cluster would start with a [version that is known to lose data](../configuration/known-products.md#versions-that-lose-data).",
         acceptance: Acceptance::Planner("a new cluster runs a version that is known to lose data")
     },
     MemberIndex {
         id: "member-index",
-        cause: "A member with data would get [another index](products.md#a-member-keeps-its-id).",
+        cause: "A member with data would get [another index](../configuration/known-products.md#a-member-keeps-its-id).",
         acceptance: Acceptance::Planner("a member starts with another id than its data has")
     },
     JobMoves {
         id: "job-moves",
-        cause: "The order of the hosts would give a scheduled job [another node](jobs.md#while-a-node-is-down).",
+        cause: "The order of the hosts would give a scheduled job [another node](../configuration/jobs.md#while-a-node-is-down).",
         acceptance: Acceptance::Planner("a run of a scheduled job is repeated or missed")
     },
     OriginalRuns {
@@ -299,37 +299,37 @@ refusals! {
     },
     Members {
         id: "members",
-        cause: "A change of [members](postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
+        cause: "A change of [members](../configuration/postgresql.md#members) needs a majority that is missing or would be lost, or removes the member with the newest data.",
         acceptance: Acceptance::Nothing
     },
     FailingSite {
         id: "failing-site",
-        cause: "After the last step, a site [does not answer as its rules imply](domains.md#the-check-after-a-deployment).",
+        cause: "After the last step, a site [does not answer as its rules imply](../configuration/domains.md#the-check-after-a-deployment).",
         acceptance: Acceptance::Planner("the version counts as healthy although its site fails")
     },
     MovedPort {
         id: "moved-port",
-        cause: "A site would take the [host port](domains.md#the-load-balancer-sites) of a running site, whose requests could reach it meanwhile.",
+        cause: "A site would take the [host port](../configuration/domains.md#the-load-balancer-sites) of a running site, whose requests could reach it meanwhile.",
         acceptance: Acceptance::Nothing
     },
     LostWrites {
         id: "lost-writes",
-        cause: "A member of a database that [may lack confirmed writes](postgresql.md#no-member-becomes-the-leader) would lead, or the only member with some would be rebuilt.",
+        cause: "A member of a database that [may lack confirmed writes](../configuration/postgresql.md#no-member-becomes-the-leader) would lead, or the only member with some would be rebuilt.",
         acceptance: Acceptance::Planner("a database goes on without writes that it has confirmed")
     },
     LostMajority {
         id: "lost-majority",
-        cause: "Most members of a database are gone, and it can be [rebuilt from the last one](postgresql.md#two-servers-are-gone).",
+        cause: "Most members of a database are gone, and it can be [rebuilt from the last one](../configuration/postgresql.md#two-servers-are-gone).",
         acceptance: Acceptance::Planner("a database is rebuilt from its last member, and its former members must never start again")
     },
     UndeclaredTraffic {
         id: "undeclared-traffic",
-        cause: "[`container-firewall: enforce`](container-firewall.md) would block a connection that a node has recorded.",
+        cause: "[`container-firewall: enforce`](../configuration/container-firewall.md) would block a connection that a node has recorded.",
         acceptance: Acceptance::Node("recorded connections of containers are blocked")
     },
     PasswordUsers {
         id: "password-users",
-        cause: "[sshd would accept only keys](security.md#ssh), and another user of a node has only a password.",
+        cause: "[sshd would accept only keys](../concepts/security.md#ssh), and another user of a node has only a password.",
         acceptance: Acceptance::Planner("users without a key can no longer log in")
     },
 }

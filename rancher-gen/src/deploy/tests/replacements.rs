@@ -284,5 +284,5 @@ fn the_manual_has_the_table() {
         let (id, cause, remedy) = (reason.id(), reason.cause(), reason.remedy().unwrap_or_default());
         let _ = writeln!(rows, "| `{id}` | {cause} | {single} | {replicas} | {remedy} |");
     }
-    check_lines("docs/replacement-reasons.md", "| --- | --- | --- | --- | --- |", "\n", &rows);
+    check_lines("docs/reference/replacement-reasons.md", "| --- | --- | --- | --- | --- |", "\n", &rows);
 }

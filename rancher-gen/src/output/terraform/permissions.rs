@@ -1,7 +1,7 @@
 //! The actions that Terraform needs for each kind of resource, and the limit that AWS supports for each.
 //!
 //! Source: AWS Service Authorization Reference. `tests/tools/terraform_edits/company.rs` compares it with the provider's calls.
-//! `docs/aws-permissions.md` names each action that can reach a resource of others.
+//! `docs/aws/permissions.md` names each action that can reach a resource of others.
 //!
 //! The actions of a scope share its resources, so check each new pair.
 

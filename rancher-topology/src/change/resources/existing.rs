@@ -45,7 +45,7 @@ impl Comparison<'_> {
                     "Terraform deletes the VPC that it has created, even if the new id names that VPC. To hand it to another \
                      configuration, first follow ",
                     env!("CARGO_PKG_REPOSITORY"),
-                    "/blob/main/docs/aws-networks.md#hand-a-network-over"
+                    "/blob/main/docs/aws/networks.md#hand-a-network-over"
                 )
             } else {
                 "the former VPC stays, and all resources in it are created again in the other one. Apply the new topology as a \

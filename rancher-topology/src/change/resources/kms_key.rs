@@ -13,7 +13,7 @@ macro_rules! with_link {
             $text,
             ": see ",
             env!("CARGO_PKG_REPOSITORY"),
-            "/blob/main/docs/aws-logs-and-keys.md#change-the-key"
+            "/blob/main/docs/aws/logs-and-keys.md#change-the-key"
         )
     };
 }

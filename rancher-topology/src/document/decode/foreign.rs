@@ -108,7 +108,7 @@ const OWN_TERRAFORM: Foreign = Help(
 const OVERRIDE: Foreign = Help(concat!(
     "this setting is not supported: set it in a file NAME_override.tf beside the rendered Terraform. See ",
     env!("CARGO_PKG_REPOSITORY"),
-    "/blob/main/docs/aws.md#apply"
+    "/blob/main/docs/aws/cluster.md#apply"
 ));
 const KMS_KEY: (&str, Foreign) = (
     "kms kms_key kms_key_id kms_key_arn kms_key_alias encryption_key",
@@ -119,7 +119,7 @@ const ACCOUNT: (&str, Foreign) = (
     Help(concat!(
         "your credentials select the account: set `allowed_account_ids`, `profile` or `assume_role` in provider_override.tf. See ",
         env!("CARGO_PKG_REPOSITORY"),
-        "/blob/main/docs/aws.md#apply"
+        "/blob/main/docs/aws/cluster.md#apply"
     )),
 );
 const TAGS: Foreign =

@@ -53,7 +53,7 @@ fn choose<'a>(
     }
     if !writes.has_majority {
         return Err(format!(
-            "{database} has no majority, so no member can lead. See \"Two servers are gone\" in docs/postgresql.md."
+            "{database} has no majority, so no member can lead. See \"Two servers are gone\" in docs/configuration/postgresql.md."
         ));
     }
     let is_wanted = |member: &DataMember<'_>| {

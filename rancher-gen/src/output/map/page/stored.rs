@@ -1,4 +1,4 @@
-//! The questions that `docs/index.html` answers by itself. docs/map.md states these limits.
+//! The questions that `docs/index.html` answers by itself. docs/concepts/map.md states these limits.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
