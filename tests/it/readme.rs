@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::sync::PoisonError;
 
-use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::support::examples::top;
-use crate::support::fixtures::readme::{PAGES, pages};
+use crate::support::fixtures::readme::{MOVED, PAGES, anchors, pages, printed_links};
 use crate::support::tree::on_disk;
 
 #[test]
@@ -15,7 +15,11 @@ fn relative_links_and_anchors_resolve() {
     let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
     let mut anchors_by_page = BTreeMap::new();
     let mut broken = Vec::new();
-    for page in pages(&["README.md", "CONTRIBUTING.md", "CHANGELOG.md"], "docs") {
+    let mut checked = pages(&["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"], "docs");
+    let examples = top().join("examples").read_dir().unwrap();
+    checked
+        .extend(examples.map(|entry| entry.unwrap().path().join("README.md")).filter(|page| page.exists()));
+    for page in checked {
         for link in relative_links(&fs::read_to_string(&page).unwrap()) {
             let (path, anchor) = link.split_once('#').unwrap_or((link.as_str(), ""));
             let target = if path.is_empty() { page.clone() } else { page.parent().unwrap().join(path) };
@@ -27,7 +31,8 @@ fn relative_links_and_anchors_resolve() {
                     .or_insert_with(|| anchors(&fs::read_to_string(&target).unwrap_or_default()))
                     .contains(anchor)
             };
-            if !resolves {
+            let has_moved = fs::read_to_string(&target).is_ok_and(|text| text.starts_with(MOVED));
+            if !resolves || has_moved {
                 broken.push(format!("{}: {link}", page.display()));
             }
         }
@@ -38,16 +43,23 @@ fn relative_links_and_anchors_resolve() {
 #[test]
 fn messages_link_to_sections_of_the_manual() {
     let _guard = PAGES.lock().unwrap_or_else(PoisonError::into_inner);
-    for folder in ["rancher-topology/src", "rancher-gen/src", "templates/docs"] {
-        let code: String = on_disk(&top().join(folder)).into_values().collect();
-        let code = code.replace("{{ page.repository }}", "\"");
-        let links: Vec<_> =
-            code.split(['"', ')']).filter_map(|text| text.strip_prefix("/blob/main/")).collect();
-        assert!(!links.is_empty(), "{folder}");
-        for link in links {
-            let (page, anchor) = link.split_once('#').expect(link);
-            assert!(anchors(&fs::read_to_string(top().join(page)).expect(link)).contains(anchor), "{link}");
+    for folder in ["rancher-topology/src", "rancher-gen/src", "templates"] {
+        let mut count = 0;
+        for (file, code) in on_disk(&top().join(folder)) {
+            for link in printed_links(&code) {
+                count += 1;
+                let (path, anchor) = link.split_once('#').expect(link);
+                let page = fs::read_to_string(top().join(path)).expect(link);
+                // `reference::` generates an anchor for each lint.
+                assert!(anchor == "{id}" || anchors(&page).contains(anchor), "{file}: {link}");
+                // That file says why it keeps its address.
+                assert!(
+                    !page.starts_with(MOVED) || file == "output/install/disk.rs",
+                    "{file}: {link} has moved"
+                );
+            }
         }
+        assert!(count > 0, "{folder}");
     }
 }
 
@@ -77,32 +89,4 @@ fn relative_links(page: &str) -> Vec<String> {
         _ => None,
     });
     links.filter(|link| !link.contains(':')).collect()
-}
-
-/// Returns the `<a id>` anchors of a page, and the anchors that GitHub derives from its headings.
-fn anchors(page: &str) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    let mut heading = String::new();
-    for event in Parser::new_ext(page, Options::ENABLE_TABLES) {
-        match event {
-            Event::Start(Tag::Heading { .. }) => heading.clear(),
-            Event::Text(text) | Event::Code(text) => heading.push_str(&text),
-            Event::End(TagEnd::Heading(_)) => {
-                let mut slug = heading.to_lowercase().replace(' ', "-");
-                slug.retain(|c| c.is_alphanumeric() || matches!(c, '-' | '_'));
-                let mut anchor = slug.clone();
-                let mut repeats = 0;
-                while !found.insert(anchor) {
-                    repeats += 1;
-                    anchor = format!("{slug}-{repeats}");
-                }
-            }
-            Event::Html(html) | Event::InlineHtml(html) => {
-                let ids = html.split("<a id=\"").skip(1).filter_map(|rest| rest.split('"').next());
-                found.extend(ids.map(str::to_owned));
-            }
-            _ => {}
-        }
-    }
-    found
 }

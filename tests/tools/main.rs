@@ -43,6 +43,7 @@ mod import;
 mod installer;
 mod jobs;
 mod login;
+mod manual;
 mod member;
 mod open_ports;
 mod packages;

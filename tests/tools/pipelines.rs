@@ -18,6 +18,7 @@ fn actionlint_accepts_the_workflows() {
         include_str!("../../.github/workflows/release.yaml"),
         include_str!("../../.github/workflows/nightly.yaml"),
         include_str!("../../.github/workflows/pull-request.yaml"),
+        include_str!("../../.github/workflows/site.yaml"),
     ];
     for workflow in workflows().into_iter().chain(own) {
         feed(

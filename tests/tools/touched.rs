@@ -15,7 +15,7 @@ fn touched(files: &str) -> String {
 fn a_change_needs_the_tests_of_its_subject() {
     for (files, words) in [
         ("", ""),
-        ("docs/operation/alerts.md", "plain tools:readme"),
+        ("docs/operation/alerts.md", "plain tools:manual tools:readme"),
         ("tests/it/plan.rs", "linters plain"),
         ("templates/mesh/mesh.sh", "kernel labs linters long-labs:mesh plain tools"),
         ("tests/machines/patroni.rs\nREADME.md", "kernel labs linters long-labs:patroni plain tools"),

@@ -90,7 +90,10 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
         ));
     }
     if has_bucket {
-        let manual = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/configuration/secrets.md#in-parameter-store");
+        let manual = concat!(
+            env!("CARGO_PKG_REPOSITORY"),
+            "/blob/main/docs/configuration/secrets.md#in-parameter-store"
+        );
         let reminder = |name| format!("# put the secret {name} into Parameter Store: see {manual}");
         all.extend(planned.secrets.keys().filter(|name| !planned.nodes_supply(name)).map(reminder));
     }

@@ -53,7 +53,8 @@ fn choose<'a>(
     }
     if !writes.has_majority {
         return Err(format!(
-            "{database} has no majority, so no member can lead. See \"Two servers are gone\" in docs/configuration/postgresql.md."
+            "{database} has no majority, so no member can lead. See {}/blob/main/docs/configuration/postgresql.md#two-servers-are-gone",
+            env!("CARGO_PKG_REPOSITORY")
         ));
     }
     let is_wanted = |member: &DataMember<'_>| {

@@ -36,8 +36,9 @@ pub(super) fn departures(input: PlanInput<'_>, id: ServiceId, plan: &mut Plan) -
             let reason = format!(
                 "No member of {name} that stays is its leader or follows it, so only {} may have the newest data.\n\
                  If a failover is in progress, wait for it. Otherwise keep that node in the file until another member is healthy.\n\
-                 If it is gone for good, see \"No member becomes the leader\" in docs/configuration/postgresql.md.",
-                listed(&names)
+                 If it is gone for good, see {}/blob/main/docs/configuration/postgresql.md#no-member-becomes-the-leader",
+                listed(&names),
+                env!("CARGO_PKG_REPOSITORY")
             );
             plan.refuse(Obstacle::new(Refusal::Members, reason));
         }

@@ -204,8 +204,9 @@ fn refuse_without_majority(input: PlanInput<'_>, id: ServiceId) -> Result<(), St
     Err(format!(
         "{} has no majority that could accept {}, and another node can still have the data.\n\
          Start the missing members, and run the command again. A first deployment needs all of them.\n\
-         If most members are gone for good, see \"Two servers are gone\" in docs/configuration/postgresql.md.",
+         If most members are gone for good, see {}/blob/main/docs/configuration/postgresql.md#two-servers-are-gone",
         input.topology[id].name,
-        listed(&empty)
+        listed(&empty),
+        env!("CARGO_PKG_REPOSITORY")
     ))
 }
