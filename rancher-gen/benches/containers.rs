@@ -35,7 +35,7 @@ echo 'daemon off; user root; events {} http { access_log off; keepalive_requests
 exec /nginx -c /nginx.conf
 "#;
 
-/// Each node is a cluster of its own, and has this key.
+/// Each node is a separate cluster, and has this key.
 const NODES: [(&str, &str, &str); 3] = [
     ("shared", "10.50.1.11", ""),
     ("filtered", "10.50.1.12", "container-firewall: enforce\n"),
@@ -56,7 +56,7 @@ fn main() {
         feed(&mut cluster.machines[node].command(&build), SERVER);
         cluster.deploy(&(TOPOLOGY.replace("NODE", node).replace("ADDRESS", address) + key), "");
     }
-    // What remains without our chains is the cost of two networks.
+    // Without our chains, only the cost of two networks remains.
     cluster.run("routed", "systemctl stop rancher-gen-guard@node.timer rancher-gen-guard@node && iptables -t mangle -D PREROUTING -j RANCHER-GEN");
 
     println!("| connections | shared bridge | `container-firewall` | ratio | ratio without its chains |");

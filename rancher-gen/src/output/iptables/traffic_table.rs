@@ -39,7 +39,8 @@ pub(super) fn render(
         }
         hosts::add_rows(topology, id, node, &mut table);
     }
-    table.push_str(&cx.once(|| Ok(SharedRows(rows_of_cluster(topology))))?.0);
+    let classes = cx.once(|| Ok(AddressClasses::of(topology)))?;
+    table.push_str(&cx.once(|| Ok(SharedRows(rows_of_cluster(topology, &classes))))?.0);
     out.file(&format!("{folder}/traffic.list"), table, Mode::Plain)?;
     out.file(&format!("{folder}/traffic.sh"), cx.shared("iptables/traffic.sh.j2")?, Mode::Executable)
 }
@@ -69,9 +70,8 @@ fn fields_of(ports: Ports) -> String {
 }
 
 /// Returns the rows that give a destination its name. Of several that fit, the first one counts.
-fn rows_of_cluster(topology: &Topology) -> String {
+fn rows_of_cluster(topology: &Topology, classes: &AddressClasses) -> String {
     let mut table = String::new();
-    let classes = AddressClasses::of(topology);
     for (kind, networks) in [("inside", &classes.inside), ("private", &classes.private)] {
         for network in networks {
             let _ = writeln!(table, "{kind} {network}");
