@@ -90,6 +90,7 @@ nav:
       - Point-in-time recovery: operation/point-in-time-recovery.md
       - Alerts: operation/alerts.md
       - Between deployments: operation/between-deployments.md
+      - SSH, updates and the clock: operation/operating-system.md
       - Reboots and removal: operation/maintenance.md
       - The rendered handbook: operation/handbook.md
       - Audit: operation/audit.md

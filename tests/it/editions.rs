@@ -162,8 +162,8 @@ fn automatic_updates_leave_out_servers_with_state_and_none_of_their_tools() {
 #[test]
 fn containers_get_the_shared_memory_and_the_open_files_of_their_product() {
     let database = "db: {product: postgresql, image: 'postgres:17.6', volumes: 'db:/var/lib/postgresql/data'";
-    assert_says(&rendered(&format!("{database}}}"), "compose.yaml"), "shm_size: 268435456");
-    assert_says(&rendered(&format!("{database}, shm-size: 1g}}"), "compose.yaml"), "shm_size: 1073741824");
+    assert_says(&rendered(&format!("{database}}}"), "compose.yaml"), r#"shm_size: "256m""#);
+    assert_says(&rendered(&format!("{database}, shm-size: 1g}}"), "compose.yaml"), r#"shm_size: "1g""#);
     let file = format!("{ONE_NODE}services: {{{database}}}}}\n");
     assert_says(&run(&file, "edition: 2027", "plan old.yaml new.yaml").out, "shared-memory begins");
 

@@ -30,17 +30,16 @@ check_pending_restart() {
     if ! packages=$(held_security_updates); then
         undecided restart held-updates
     elif [ -n "$packages" ]; then
-        alert_restart held-updates "the security update of ${packages//$'\n'/, } waits, because it restarts a service" \
-            'To install it on one node after another' '--upgrade --if-needed'
+        alert_restart held-updates "security updates wait that would restart services: ${packages//$'\n'/, }" \
+            'To install them on one node after another' '--upgrade --if-needed'
     fi
 }
 
 check_replaced_files() { # FUNCTION that reports one
     local report_function=$1 name path
-    for name in $INSTALLED_PROCESSES; do
-        path=$(replaced_file_of "$name") || continue
+    while read -r name path; do
         "$report_function" "$name" "$name still runs the earlier $path, which an update has replaced" 'To use the new one' --if-needed
-    done
+    done < <(replaced_files)
 }
 
 warn_of_restart() { report_row problems upkeep "$1" "$2. $3: $(operator_command reboot "$4")"; } # NAME PROBLEM PURPOSE OPTIONS

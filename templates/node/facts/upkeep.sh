@@ -39,10 +39,10 @@ waiting_security_updates() {
     awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }' <<<"$simulation"
 }
 
-# Prints a program or a library that an update has replaced since the start of a host process.
-replaced_file_of() { # PROCESS
-    local group process maps=()
-    group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
+# Prints a program or a library that an update has replaced since the start of a unit.
+replaced_file_of() { # UNIT
+    local unit=$1 group process maps=()
+    group=$(property "$unit" ControlGroup)
     [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
     while read -r process; do maps+=("$PROCESS_FILES/$process/maps"); done <"$CONTROL_GROUPS$group/cgroup.procs"
     # awk would stop at a process that has ended meanwhile.
@@ -50,10 +50,15 @@ replaced_file_of() { # PROCESS
         awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }'
 }
 
-runs_replaced_files() {
-    local name
+# Prints NAME and such a file, for each host process and each part of Docker that has one.
+replaced_files() {
+    local name path
     for name in $INSTALLED_PROCESSES; do
-        if replaced_file_of "$name" >/dev/null; then return 0; fi
+        if path=$(replaced_file_of "$(process_setting "$ETC" "$name" unit)"); then echo "$name $path"; fi
     done
-    return 1
+    for name in ${COMPOSE:+docker containerd}; do
+        if path=$(replaced_file_of "$name.service"); then echo "$name $path"; fi
+    done
 }
+
+runs_replaced_files() { [ -n "$(replaced_files)" ]; }

@@ -180,8 +180,8 @@ fn long_watch_sends_a_blocked_connection_with_its_missing_line() {
     assert!(!connects(&site, "tool", &store, 80));
     site.cluster.watch(&["n-1"], 4);
     let alert = hook.texts().concat();
-    assert_says(&alert, "PROBLEM: n-1: tool was blocked from store:80");
-    assert_says(&alert, "add to 'traffic-to' of tool: \"store:80\"");
+    assert_says(&alert, &format!("PROBLEM: n-1: tool was blocked from {store}:80"));
+    assert_says(&alert, "add to traffic-to of tool: store:80");
 
     site.cluster.deploy(&with_alerts("'store:80'"), "");
     assert!(connects(&site, "tool", "store", 80));

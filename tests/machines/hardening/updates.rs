@@ -68,7 +68,7 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
     let alerts = hook.texts().concat();
     assert_says(&alerts, "s1: an update needs a reboot");
     assert_says(&alerts, "s1: proxy still runs the earlier /usr/lib/");
-    assert_says(&alerts, "the security update of containerd, docker.io, etcd-server waits");
+    assert_says(&alerts, "would restart services: containerd, docker.io, etcd-server");
     assert_says(&alerts, "rancher-gen reboot FILE --upgrade --if-needed");
     assert_says(&cluster.ends_with(0, "status"), "s1: an update needs a reboot");
 

@@ -62,6 +62,10 @@ fn a_process_with_a_replaced_program_needs_a_reboot() {
                 "maps r-xp '/usr/bin/postgres (deleted)'",
                 "…db still runs the earlier /usr/bin/postgres…\nreboot",
             ),
+            (
+                "INSTALLED_PROCESSES= COMPOSE=docker maps r-xp '/usr/bin/dockerd (deleted)'",
+                "…docker still runs the earlier /usr/bin/dockerd…\nreboot",
+            ),
             ("maps r-xp /usr/bin/postgres", ""),
             ("maps r--p '/usr/lib/locale/locale-archive (deleted)'", ""),
             ("maps rwxs '/dev/zero (deleted)'", ""),

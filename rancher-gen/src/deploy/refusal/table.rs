@@ -329,7 +329,7 @@ refusals! {
     },
     PasswordUsers {
         id: "password-users",
-        cause: "[sshd would accept only keys](../concepts/security.md#ssh), and another user of a node has only a password.",
+        cause: "[sshd would accept only keys](../operation/operating-system.md#ssh-passwords), and another user of a node has only a password.",
         acceptance: Acceptance::Planner("users without a key can no longer log in")
     },
 }

@@ -122,5 +122,7 @@ install_packages() { # [PACKAGE]: only this one
         die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
     fi
     change systemctl daemon-reload
+    # It keeps its list of time services until it ends, and starts again on demand.
+    if [[ " $names " =~ \ (systemd-timesyncd|chrony)\  ]]; then change systemctl stop systemd-timedated.service; fi
     plan
 }
