@@ -150,6 +150,7 @@ nav:
       - Replacement reasons: reference/replacement-reasons.md
       - Compose keys: reference/compose-keys.md
       - Records on a node: reference/node-records.md
+      - Limits: reference/limits.md
       - Versions: reference/versions.md
       - Performance: reference/performance.md
   - Internals:
