@@ -153,6 +153,7 @@ nav:
       - Limits: reference/limits.md
       - Versions: reference/versions.md
       - Performance: reference/performance.md
+      - Earlier releases: reference/earlier-releases.md
   - Internals:
       - Architecture: ARCHITECTURE.md
       - Design notes: internals/design.md
