@@ -1,4 +1,5 @@
 name: shop
+edition: 2027
 nodes:
   app:
     os: debian-13

@@ -1,4 +1,5 @@
 name: chat
+edition: 2027
 nodes:
   app:
     os: debian-13

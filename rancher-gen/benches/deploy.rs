@@ -102,8 +102,8 @@ fn behind_proxy(site: &Site, rounds: usize) -> Cost {
         rollback.add(peer, visits.last_change.duration_since(start).unwrap().as_secs_f64());
     }
     slow_boot.add(with_loop_then_stop(site, 0), seconds_of(|| deploy("slow")) - 10.0);
-    release.print(site, "a release of a site, less 5 s of observation");
-    slow_boot.print(site, "one release that boots in 10 s, less these");
+    release.print(site, "a release of a site, excluding 5 s of observation");
+    slow_boot.print(site, "one release that boots in 10 s, excluding those");
     rollback.print(site, "a rollback, until all requests get the earlier version");
     deploy("0");
     Cost::of(&site.cluster, || deploy("1"))

@@ -319,3 +319,14 @@ fn misnamed_templates_get_a_warning() {
         assert!(ran.err.contains(&format!("did you mean mine/{near}?")), "{}", ran.err);
     }
 }
+
+#[test]
+fn the_short_help_leaves_out_the_options_that_override_a_refusal() {
+    let help = |flag| rancher_gen(&std::env::temp_dir(), &["deploy", flag]).out;
+    let (short, long) = (help("-h"), help("--help"));
+    let overrides = long.split_once("Options that override a refusal:").unwrap().1;
+    for option in ["--accept <", "--force", "--leave <", "--skip <", "--take-lock"] {
+        assert!(overrides.contains(option) && !short.contains(option), "{option}");
+    }
+    assert!(short.contains("--secrets <") && !overrides.contains("--secrets <"));
+}

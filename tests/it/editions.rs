@@ -147,10 +147,10 @@ fn automatic_updates_leave_out_servers_with_state_and_none_of_their_tools() {
             "unit: redis-server, packages: [redis-server, openssl], data: /var/lib/redis",
             "containerd docker redis",
         ),
-        ("unit: postgresql@17-main, packages: postgresql, data: /srv/db", "containerd docker postgresql"),
+        ("unit: postgresql@17-main, packages: postgresql", "containerd docker postgresql"),
         (
             "unit: mysql, packages: percona-server-8.4, data: /srv/db",
-            "containerd docker mysql percona-server-8[.]4",
+            "containerd docker mariadb mysql percona-server-8[.]4",
         ),
     ] {
         let settings = rendered(&format!("s: {{{keys}}}"), "apt.conf");
@@ -170,4 +170,37 @@ fn containers_get_the_shared_memory_and_the_open_files_of_their_product() {
     let file = format!("{ONE_NODE}services: {{db: {{image: 'mongo:8.0.4', volumes: 'db:/data/db'}}}}\n");
     let has_finding = |line| run(&file, line, "validate new.yaml").out.contains("only 1024 files");
     assert_eq!((has_finding(""), has_finding("edition: 2027")), (true, false));
+}
+
+#[test]
+fn a_sandbox_hides_no_data_and_keeps_it_writable() {
+    let unit =
+        |keys: &str| rendered(&format!("s: {{run: agent, {keys}}}"), "systemd/rancher-gen-run@s.service");
+    assert_says(&unit("data: /var/lib/agent"), "PrivateTmp=yes");
+    assert!(!unit("data: /var/tmp/uploads").contains("PrivateTmp"));
+    assert!(!unit("files: {/tmp/agent.conf: {text: a}}").contains("PrivateTmp"));
+    assert_says(
+        &unit("data: /usr/local/cache, disposable: /usr/local/cache"),
+        r#"ReadWritePaths="-/usr/local/cache""#,
+    );
+}
+
+#[test]
+fn a_mount_in_or_around_a_place_with_secrets_is_a_finding() {
+    for (folder, is_reported) in [
+        ("/etc/haproxy", true),
+        ("/var/lib/rancher-gen/secrets/web", true),
+        ("/etc/haproxy/haproxy.cfg", false),
+    ] {
+        let file = format!(
+            "{ONE_NODE}services:
+  web: {{image: 'web:1.0.0', domain: club.example.com, listen: 80, health: /, environment: {{KEY: {{secret: KEY}}}}}}
+  monitor: {{image: 'monitor:1.0.0', volumes: '{folder}:/mounted:ro'}}\n"
+        );
+        assert_eq!(
+            run(&file, "", "validate new.yaml").out.contains("[secrets-mounted]"),
+            is_reported,
+            "{folder}"
+        );
+    }
 }

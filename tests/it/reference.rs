@@ -51,12 +51,32 @@ fn current(page: &str, expected: &str) {
     );
 }
 
+/// The definition in the schema, a link to its section, and its keys.
+const EVERYDAY_KEYS: [(&str, &str, &str); 3] = [
+    ("", "[top level](#top-level)", "name edition nodes endpoints services databases backups alerts"),
+    ("Pool", "[a pool](#pool) under `nodes`", "hosts os engine"),
+    (
+        "Service",
+        "[a service](#service)",
+        "image build placement listen domain health environment volumes traffic-to",
+    ),
+];
+
 fn topology_file() -> String {
     let mut out = String::from(
         "# The topology file\n\nThe file is YAML 1.2 or JSON. Unknown keys are errors. This page is generated from the schema that \
          `rancher-gen schema` prints for editors.\n",
     );
     let schema = serde_json::to_value(rancher_topology::document::schema()).unwrap();
+    out.push_str("\n## Everyday keys\n\nMost files need only these twenty keys.\n\n| key | place | meaning |\n| --- | --- | --- |\n");
+    for (name, place, keys) in EVERYDAY_KEYS {
+        let definition = if name.is_empty() { &schema } else { &schema["$defs"][name] };
+        for key in keys.split(' ') {
+            let meaning = text(&definition["properties"][key]);
+            assert!(!meaning.is_empty(), "{name} has no key {key}");
+            let _ = writeln!(out, "| `{key}` | {place} | {meaning} |");
+        }
+    }
     let mut waiting = vec![String::new()];
     let mut done = BTreeSet::new();
     while let Some(name) = waiting.pop() {

@@ -356,6 +356,11 @@ fn offers(help: &str) -> BTreeSet<String> {
         let flags: Vec<_> = head.split([' ', ',']).filter(|word| word.starts_with('-')).collect();
         let operand = if head.contains('<') { " VALUE" } else { "" };
         all.extend(flags.iter().map(|flag| format!("{flag}{operand}")));
+        // `--help` lists values that have a description line by line.
+        let listed = lines.iter().filter_map(|line| line.strip_prefix("- ")?.split(':').next());
+        all.extend(
+            listed.map(|value| format!("{} [possible values: {value}]", flags.last().unwrap_or(&"argument"))),
+        );
         for label in ["[possible values: ", "[default: "] {
             let values =
                 entry.split(label).skip(1).flat_map(|rest| rest.split(']').next().unwrap().split(", "));
@@ -374,9 +379,11 @@ fn commands_keep_their_options() {
     for release in RELEASES {
         release.assert_keeps("options", |program| {
             let (mut commands, mut facts) = (vec![String::new()], Facts::new());
+            // In the releases, `-h` has all options.
+            let help = if program == Path::new(env!("CARGO_BIN_EXE_rancher-gen")) { "--help" } else { "-h" };
             while let Some(command) = commands.pop() {
                 let offered =
-                    offers(&tools::run(Command::new(program).args(command.split_whitespace()).arg("-h")));
+                    offers(&tools::run(Command::new(program).args(command.split_whitespace()).arg(help)));
                 let names = offered.iter().filter_map(|offer| offer.strip_prefix("command "));
                 commands.extend(names.filter(|name| *name != "help").map(|name| format!("{command} {name}")));
                 facts.extend(offered.iter().map(|offer| format!("rancher-gen{command}: {offer}")));

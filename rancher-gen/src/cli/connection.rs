@@ -23,10 +23,10 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "FILE")]
     ssh_config: Option<PathBuf>,
     /// On AWS: the rendered folder in which Terraform or OpenTofu was applied [default: rendered, or rendered/ENVIRONMENT]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true)]
     rendered: Option<PathBuf>,
     /// On AWS: read the saved `terraform output -json`, or its output `deployment`, instead of the state
-    #[arg(long, value_name = "FILE", conflicts_with = "rendered")]
+    #[arg(long, value_name = "FILE", conflicts_with = "rendered", hide_short_help = true)]
     deployment: Option<PathBuf>,
     /// Use the nodes of `rancher-gen trial up` on this machine, and not the real ones. The trial has its own login
     #[arg(long, conflicts_with_all = ["rendered", "deployment"])]

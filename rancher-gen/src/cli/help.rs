@@ -1,8 +1,11 @@
-//! The first page of `--help`, which lists the commands by task. clap has only one heading for subcommands.
+//! The headings of `--help`. Its first page lists the commands by task, and clap has only one heading for subcommands.
 
 use std::fmt::Write as _;
 
 use clap::Command;
+
+/// The heading of the options that a refusal names when they are needed. `-h` leaves them out.
+pub(super) const OVERRIDES: &str = "Options that override a refusal";
 
 const GROUPS: [(&str, &str); 6] = [
     ("describe a cluster", "init import serve validate show tighten"),

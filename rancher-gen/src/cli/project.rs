@@ -17,7 +17,7 @@ use super::input::Input;
 pub(super) struct SourceArgs {
     /// Fail if a `source` is outside the project (the Git work tree, or else the topology's folder), without reading
     /// it. Use this for changes that you have not reviewed
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     refuse_outside_sources: bool,
 }
 

@@ -163,7 +163,7 @@ impl Earlier {
 
         let mut notes = Vec::new();
         if record.builds.is_empty() && version.topology.services.iter().any(Service::is_container) {
-            let note = "the builds of this version were not recorded, so its tags count as they are now";
+            let note = "the builds of this version were not recorded, so the rollback uses the builds that its tags have now";
             notes.push(note.to_owned());
         }
         Ok(Self {

@@ -179,7 +179,7 @@ fn pool(node: &Node, subnet: Name, layout: &mut Layout) -> Built<Pool> {
     }
     comment(
         "takes-over",
-        "The first `deploy` stops all containers of these Compose projects, and keeps them as the way back.",
+        "The first `deploy` stops all containers of these Compose projects, and keeps them so that you can go back.",
     );
     Ok(pool)
 }

@@ -9,7 +9,7 @@ export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 if sshd_accepts_passwords; then echo passwords; fi
 if has_unsynchronised_clock; then echo clock; fi
 set -o pipefail
-waiting_security_updates | sed 's/^/update /'
+waiting_security_updates | sed 's/^/update /; s/ [^ ]*$//'
 "#;
 
 /// Returns the warnings about a host, which has this name in the topology.
@@ -25,8 +25,8 @@ pub(super) fn warnings(remote: &Remote, node: &str) -> Vec<String> {
     let mut warnings = Vec::new();
     if answers.lines().any(|line| line == "passwords") {
         warnings.push(format!(
-            "{node}: sshd accepts passwords, and this file opens its port to the internet. `deploy` turns them off, once it has \
-             proven a login with your key"
+            "{node}: sshd accepts passwords, and this file opens its port to the internet. `deploy` tries to turn them off, and \
+             proves a login with your key"
         ));
     }
     if answers.lines().any(|line| line == "clock") {

@@ -171,7 +171,7 @@ fn pools<'t>(old: &'t Topology, new: &'t Topology, all: &mut Values<'t>) {
             all.both("public addresses of", pair, named, |_, pool| public(pool));
             all.both("firewall interfaces of", pair, named, |_, pool| {
                 let names: Vec<String> = pool.interface_patterns().iter().map(ToString::to_string).collect();
-                if names.is_empty() { "all that lead to the network".to_owned() } else { names.join(", ") }
+                if names.is_empty() { "all external ones".to_owned() } else { names.join(", ") }
             });
             all.both("routed networks of", pair, named, |_, pool| list(&pool.routed));
             all.both("projects taken over by", pair, named, |_, pool| {

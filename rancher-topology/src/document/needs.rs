@@ -15,7 +15,7 @@ use crate::scalar::{Name, PortNumber, Text};
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 #[non_exhaustive]
 pub struct ProductAnnounce {
-    /// The names of the setting: `--advertise`. A name also matches the end of a longer one, and `-`, `_` and `.` count as equal.
+    /// The names of the setting: `--advertise`. A name also matches the end of a longer one, and `-`, `_` and `.` are treated as equal.
     pub set_by: OneOrMany<Text>,
     /// The setting with its right value: `write: PUBLIC_HOST=${{ address }}`.
     pub write: Spanned<Text>,

@@ -70,7 +70,7 @@ pub struct Pool {
     #[schemars(with = "OneOrMany<Cidr>")]
     pub routed: OneOrMany<Spanned<Ipv4Net>>,
     /// The Compose projects on the nodes that the services replace: `takes-over: [shop]`. The installer stops their
-    /// containers, and keeps them as the way back. A container without a project is listed by its name.
+    /// containers, and keeps them so that you can go back. A container without a project is listed by its name.
     #[serde(default)]
     pub takes_over: OneOrMany<Spanned<Name>>,
     /// Kernel parameters of the nodes, which `install.sh` sets now and for each boot: `sysctls: {vm.swappiness: 1}`.

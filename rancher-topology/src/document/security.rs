@@ -64,7 +64,7 @@ pub struct InboundRule {
     #[serde(default, rename = "type")]
     pub kind: Option<Spanned<Text>>,
     /// The ports to open: `443/tcp`, `8000-8010/tcp`, or a protocol such as `vrrp`.
-    /// Each entry of a list counts as a separate rule.
+    /// Each entry of a list is a separate rule.
     #[schemars(schema_with = "super::schema::ports")]
     pub port: Spanned<Traffic>,
     /// The allowed sources: `10.0.0.0/16`, a security group, an endpoint, `self` or `internet`.
@@ -86,7 +86,7 @@ pub struct InboundRule {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct OutboundRule {
     /// The ports to open: `443/tcp`, `8000-8010/tcp`, or a protocol such as `vrrp`.
-    /// Each entry of a list counts as a separate rule.
+    /// Each entry of a list is a separate rule.
     #[schemars(schema_with = "super::schema::ports")]
     pub port: Spanned<Traffic>,
     /// The allowed destinations: `10.0.0.0/16`, a security group, an endpoint, `self` or `internet`.

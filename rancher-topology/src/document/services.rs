@@ -206,7 +206,7 @@ pub struct Service {
     /// node's time zone, unless the schedule starts with one: `"CRON_TZ=Europe/Berlin 30 2 * * *"`.
     #[serde(default)]
     pub schedule: Option<Spanned<Schedule>>,
-    /// The time after which a run of the job is stopped, and counts as failed: `time-limit: 10m`. Default: `1h`, and
+    /// The time after which a run of the job is stopped, and fails: `time-limit: 10m`. Default: `1h`, and
     /// `24h` with a `schedule`.
     #[serde(default)]
     pub time_limit: Option<Spanned<crate::scalar::Duration>>,

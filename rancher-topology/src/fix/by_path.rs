@@ -164,7 +164,7 @@ impl<'a> Walk<'a> {
                     let parent = self.path.first(depth);
                     let reason = match &tree.nodes[node].kind {
                         Kind::Sequence(_) => {
-                            format!("`{parent}` is a list; `KeyPath::index` leads to an item")
+                            format!("`{parent}` is a list; `KeyPath::index` selects an item")
                         }
                         _ => format!("`{parent}` is not written as a mapping; set its whole value"),
                     };

@@ -82,7 +82,11 @@ impl fmt::Display for Unchecked {
                 "{service} starts first, but its `update` or its health check changes too. Requests can fail until the proxies have reloaded"
             ),
             Self::SiteCloses { site, restrictions } => {
-                write!(f, "{site} closes to clients that it has now. It will be {}", restrictions.join(", "))
+                write!(
+                    f,
+                    "{site} will refuse some of its current clients. It will be {}",
+                    restrictions.join(", ")
+                )
             }
             Self::Source(path) => write!(
                 f,

@@ -17,7 +17,7 @@ pub struct Tightened {
     pub changed: bool,
     /// False if tightening `text` again would change it further.
     pub finished: bool,
-    /// The number of rules before the change. Each peer counts as one rule, as it does for a provider.
+    /// The number of rules before the change. Each peer takes one rule, as it does for a provider.
     pub before: usize,
     /// The number of rules after the change.
     pub after: usize,

@@ -117,7 +117,7 @@ impl EditionDefault {
             Self::LowPorts => "a host process with a `user` can bind its ports below 1024",
             Self::ProxyChroot => "the proxy cannot read the node's files once it has started",
             Self::Ping => "the nodes answer ping from everywhere, at a limited rate",
-            Self::BodyTimeLimit => "the proxy refuses a request whose body does not arrive in time",
+            Self::BodyTimeLimit => "the proxy refuses a request whose first 32 KiB do not arrive in time",
             Self::OpenFiles => "containers can open a million files, from their next start",
             Self::SharedMemory => "containers get the `shm-size` that their product needs",
             Self::Sandboxes => {

@@ -46,7 +46,7 @@ impl OwnNetwork {
     }
 }
 
-/// The reason why `container-firewall` cannot hold a service to its `traffic-to`.
+/// The reason why `container-firewall` cannot restrict a service to its `traffic-to`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Loophole {
     HostProcess,

@@ -3,11 +3,17 @@
 
 LOGINS_TIMER=rancher-gen-logins
 
-# Debian names it ssh, and has sshd as an alias only while that is enabled.
-sshd_unit() { if [ "$(property ssh.service LoadState)" = loaded ]; then echo ssh.service; else echo sshd.service; fi; }
+# Sets RELOAD_OF_SSHD to a command. It also starts an sshd that has ended, unless a socket does that.
+find_reload_of_sshd() {
+    local unit=sshd.service verb=try-reload-or-restart
+    # Debian has sshd only as an alias, and only while the unit is enabled.
+    if [ "$(property ssh.service LoadState)" = loaded ]; then unit=ssh.service; fi
+    if unit_is_enabled "$unit"; then verb=reload-or-restart; fi
+    RELOAD_OF_SSHD=(systemctl "$verb" "$unit")
+}
 
 reload_sshd() {
-    run systemctl try-reload-or-restart "$(sshd_unit)"
+    run "${RELOAD_OF_SSHD[@]}" # never empty
     # The signal returns at once. sshd then starts anew, and refuses connections for a moment.
     sleep 2
 }
@@ -19,7 +25,7 @@ stop_return_of_passwords() {
 
 restrict_logins() {
     stop_return_of_passwords
-    schedule_return_of_passwords "$LOGINS_TIMER" "$(sshd_unit)"
+    schedule_return_of_passwords "$LOGINS_TIMER" "${RELOAD_OF_SSHD[@]}" # never empty
     write_unconfirmed_logins
     # sshd would end at a reload with wrong settings.
     run sshd -t
@@ -45,6 +51,7 @@ logins_action() { # WORK
     local work=$1
     if ! live || [ -n "$DRY" ]; then die "--logins is for the running host, without --root and --dry-run"; fi
     right_host
+    find_reload_of_sshd
     case $work in
     restrict) restrict_logins ;;
     confirm) confirm_logins ;;

@@ -7,7 +7,7 @@ check_upkeep() {
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
     if port=$(public_port_with_passwords); then
         report_row problems upkeep passwords \
-            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` into /etc/ssh/sshd_config.d/00-keys.conf, and reload sshd"
+            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` as the first lines of /etc/ssh/sshd_config, and reload sshd"
     fi
     if has_unsynchronised_clock; then
         report_row problems upkeep clock "the clock is not synchronised, and certificates and backups depend on it. To see why, run there: timedatectl"
@@ -15,7 +15,7 @@ check_upkeep() {
     mapfile -t packages < <(waiting_security_updates)
     if [ "${#packages[@]}" != 0 ]; then
         report_row problems upkeep updates \
-            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]% *}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
 }

@@ -12,12 +12,15 @@ has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
 
 # Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
 held_security_updates() {
-    local packages
+    local packages package version
     if ! packages=$(print_known_updates); then
         packages=$(waiting_security_updates) || return 1
         note_known_updates "$packages"
     fi
-    grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages" || true
+    while read -r package version; do
+        # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
+        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$ENGINE"[!0-9]* ]]; then echo "$package"; fi
+    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages")
 }
 
 TIMESYNCD=/lib/systemd/systemd-timesyncd

@@ -3,15 +3,24 @@
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
-sshd_accepts_passwords() { # [OPTIONS] of sshd
-    local settings
-    settings=$'\n'$(sshd -T "$@" 2>/dev/null)$'\n'
+# Succeeds if a user can log in who has a password, and with `publickey` also a key. Source: sshd_config(5), `AuthenticationMethods`.
+sshd_admits() { # SETTINGS from `sshd -T`; [publickey]
+    local settings=$'\n'$1$'\n' usable=" ${2-} " lists='publickey password keyboard-interactive' list method
+    if [[ $settings == *$'\npasswordauthentication yes\n'* ]]; then usable+='password '; fi
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
-    [[ $settings == *$'\npasswordauthentication yes\n'* ||
-        ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
-    # A password as the second factor is no way in.
-    ! [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]
+    if [[ $settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes' ]]; then
+        usable+='keyboard-interactive '
+    fi
+    if [[ $settings =~ $'\nauthenticationmethods '([^$'\n']*) && ${BASH_REMATCH[1]} != any ]]; then lists=${BASH_REMATCH[1]}; fi
+    for list in $lists; do
+        for method in ${list//,/ }; do [[ $usable == *" ${method%%:*} "* ]] || continue 2; done
+        return 0
+    done
+    return 1
 }
+
+# A password as the second factor is no way in.
+sshd_accepts_passwords() { sshd_admits "$(sshd -T 2>/dev/null)"; }
 
 # Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
 public_port_with_passwords() {
@@ -31,12 +40,12 @@ has_unsynchronised_clock() {
     ! systemd-detect-virt -cq 2>/dev/null && [ "$(timeout 5 timedatectl show -p NTPSynchronized 2>/dev/null)" = NTPSynchronized=no ]
 }
 
-# Prints the packages, as far as the lists of apt know them. It downloads nothing.
+# Prints PACKAGE and its new VERSION, as far as the lists of apt know them. It downloads nothing.
 waiting_security_updates() {
     local simulation
     command -v apt-get >/dev/null 2>&1 || return 0
     simulation=$(timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null) || return 1
-    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }' <<<"$simulation"
+    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { sub(/^[^(]*\(/, $2 " "); print $1, $2 }' <<<"$simulation"
 }
 
 # Prints a program or a library that an update has replaced since the start of a unit.

@@ -13,6 +13,8 @@ has_unconfirmed_logins() { [ -e "$UNCONFIRMED_LOGINS" ]; }
 
 write_unconfirmed_logins() {
     write_file "$UNCONFIRMED_LOGINS" "${ONLY_KEYS[@]}" # never empty
+    # With SELinux, sshd cannot read a file with the label of /run, and would end.
+    if [ -e /sys/fs/selinux/enforce ]; then run chcon -R --reference=/etc/ssh/sshd_config "${UNCONFIRMED_LOGINS%/*}"; fi
     write_file "$SSHD_DROP_IN" "Include ${UNCONFIRMED_LOGINS%/*}/*.conf"
 }
 
@@ -28,8 +30,8 @@ forget_unconfirmed_logins() {
 
 # A unit of its own outlasts the connection.
 # shellcheck disable=SC2016 # the inner shell expands it
-schedule_return_of_passwords() { # NAME of the timer; UNIT of sshd
-    local timer=$1 sshd_unit=$2
+schedule_return_of_passwords() { # NAME of the timer; COMMAND... that reloads sshd
+    local timer=$1
     run systemd-run --unit="$timer" --on-active="$WAY_BACK" --timer-property=AccuracySec=1s \
-        /bin/sh -c 'unlink "$0" && systemctl try-reload-or-restart "$1"' "$UNCONFIRMED_LOGINS" "$sshd_unit"
+        /bin/sh -c 'unlink "$0" && exec "$@"' "$UNCONFIRMED_LOGINS" "${@:2}"
 }

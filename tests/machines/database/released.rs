@@ -86,13 +86,15 @@ fn three_servers_of_0_1_5_take_the_edition_without_a_lost_order() {
         let command = "systemctl show -p MainPID docker haproxy && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web";
         shop.servers.keys().map(|server| shop.cluster.run(server, command)).collect()
     };
-    let before = untouched(&shop);
+    let containerd = |shop: &Shop| shop.cluster.run("s1", "systemctl show -P MainPID containerd");
+    let (before, former_containerd) = (untouched(&shop), containerd(&shop));
 
     shop.edit("mesh:", "edition: 2027\nmesh:");
     assert_says(&shop.deploy(""), "turns off ssh passwords");
     shop.await_order("");
     let roles = shop.assert_whole();
     assert_eq!(untouched(&shop), before);
+    assert_ne!(containerd(&shop), former_containerd);
     assert_sandboxed(&shop.cluster, &roles[0], &["etcd", "patroni", "rancher-gen-database"]);
 
     // The backups, the mesh, the watcher and a failover work in their sandboxes too.

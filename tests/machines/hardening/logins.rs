@@ -82,3 +82,16 @@ fn passwords_end_only_after_a_proof_and_with_consent() {
     assert!(logs_in(&cluster, "anna", "publickey"));
     assert!(cluster.deploy(&file, "--user admin").starts_with("nothing to do"));
 }
+
+/// Ubuntu starts sshd in this way.
+#[test]
+fn an_sshd_behind_a_socket_is_restricted_too() {
+    let cluster = server();
+    cluster.run("s1", USERS);
+    cluster.run("s1", "systemctl disable --now ssh.service && systemctl enable --now ssh.socket");
+    eventually("both kinds of passwords", || takes_password(&cluster, "anna") == [true; 2]);
+    let file = format!("{SERVER}{FILE}").replace("docker-26", "none");
+    assert!(!cluster.deploy(&file, "--accept password-users").contains("note:"));
+    assert_eq!(takes_password(&cluster, "anna"), [false; 2]);
+    assert!(logs_in(&cluster, "anna", "publickey"));
+}

@@ -3,7 +3,7 @@
 mod logins;
 mod updates;
 
-use std::io::{Read as _, Write as _};
+use std::io::Read as _;
 use std::net::TcpStream;
 use std::time::Duration;
 
@@ -56,8 +56,12 @@ pub(crate) fn assert_sandboxed(cluster: &Cluster, machine: &str, units: &[&str])
     for unit in units {
         let verdict = cluster.run(machine, &format!("systemd-analyze security {unit} | tail -n 1"));
         let exposure: f64 = verdict.split_once(": ").unwrap().1.split(' ').next().unwrap().parse().unwrap();
-        let _ = writeln!(std::io::stderr(), "{unit}: {exposure}");
         assert!(exposure <= 5.0, "{verdict}");
+        // The verdict is about the unit's files, which the running process can predate.
+        cluster.run(
+            machine,
+            &format!("grep -qx 'NoNewPrivs:.1' /proc/$(systemctl show -P MainPID {unit})/status"),
+        );
     }
 }
 
@@ -86,11 +90,11 @@ fn issue_certificate(cluster: &Cluster) {
     run(program("bash").args(["-c", script]).current_dir(cluster.desk()));
 }
 
-/// Sends a body of twelve bytes to the site, with a pause after each, and returns the status line.
+/// Sends a body of twelve chunks to the site, with a pause after each, and returns the status line.
 fn upload(cluster: &Cluster, pause: &str) -> String {
     let script = format!(
-        "{{ printf 'POST / HTTP/1.1\\r\\nHost: shop.example.com\\r\\nContent-Length: 12\\r\\nConnection: close\\r\\n\\r\\n'
-          for _ in $(seq 12); do printf x; sleep {pause}; done; }} |
+        "{{ printf 'POST / HTTP/1.1\\r\\nHost: shop.example.com\\r\\nTransfer-Encoding: chunked\\r\\nConnection: close\\r\\n\\r\\n'
+          for _ in $(seq 12); do printf '1\\r\\nx\\r\\n'; sleep {pause}; done; printf '0\\r\\n\\r\\n'; }} |
         openssl s_client -quiet -servername shop.example.com -connect 203.0.113.11:443 2>/dev/null | head -n 1"
     );
     run(cluster.stranger.command("bash").args(["-c", &script]))

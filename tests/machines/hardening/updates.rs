@@ -76,4 +76,8 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
     assert_eq!(cluster.run("s1", UPDATED), "containerd docker.io etcd-server liblua5.4-0");
     cluster.watch(&["s1"], 7);
     assert_eq!(hook.texts().concat().matches("RESOLVED").count(), 3, "{:?}", hook.texts());
+
+    // Without its list of held packages, nothing may go on updating.
+    cluster.deploy(&file.replace("edition: 2027", ""), "");
+    assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "IS_ON='0'");
 }

@@ -25,6 +25,7 @@ fn passwords_are_named_only_on_a_public_port() {
             ("SSHD='passwordauthentication no,usepam yes,kbdinteractiveauthentication no' warnings", ""),
             ("SSHD='passwordauthentication yes,authenticationmethods publickey' warnings", ""),
             ("SSHD='passwordauthentication yes,authenticationmethods publickey password' warnings", warning),
+            ("SSHD=$'passwordauthentication yes\\nauthenticationmethods any' warnings", warning),
             ("SSHD='passwordauthentication yes' HOLDER=deployment warnings", ""),
             ("allow -s 198.51.100.0/24 -p tcp --dport 22; SSHD='passwordauthentication yes' warnings", ""),
         ],
@@ -89,6 +90,64 @@ fn a_time_service_starts_only_where_none_runs() {
             ("SERVICE=CanNTP=no,NTP=no SYNCHRONISED=yes decide", ""),
             ("SERVICE=CanNTP=no,NTP=no IN_CONTAINER=yes decide", ""),
             ("SERVICE=CanNTP=no,NTP=no SYNCHRONISES_CLOCK= decide", ""),
+        ],
+    );
+}
+
+#[test]
+fn a_user_depends_on_a_password_unless_a_key_is_enough() {
+    let setup = r#"getent() { echo "$2:x:1000:1000::$HERE/home:/bin/sh"; }
+        sshd() {
+            local passwords=yes
+            if [[ $* == *'-oPasswordAuthentication no'* && -z ${MATCH-} ]]; then passwords=no; fi
+            printf '%s\n' 'usepam yes' {password,kbdinteractive}"authentication $passwords" 'authorizedkeysfile .ssh/none %h/%u.keys' "${MORE-}"
+        }
+        decide() { mkdir -p $HERE/home; echo "${KEY-}" >$HERE/home/$1.keys; if depends_on_password $1; then echo depends; fi; }"#;
+    Node::new().check(
+        setup,
+        &[
+            ("decide anna", "depends"),
+            ("KEY='ssh-ed25519 AAAA' decide anna", ""),
+            ("KEY='# ssh-ed25519 AAAA' decide anna", "depends"),
+            (r#"KEY='no-pty,command="exit 142" ssh-ed25519 AAAA' decide anna"#, "depends"),
+            ("KEY='ssh-rsa AAAA' MORE='authenticationmethods publickey,keyboard-interactive:pam' decide anna", "depends"),
+            ("KEY='ssh-rsa AAAA' MORE='authenticationmethods publickey,password publickey' decide anna", ""),
+            ("MATCH=yes decide anna", ""),
+            ("MORE='allowusers bert' decide anna", ""),
+            ("MORE=$'allowusers bert\\nallowusers an*@10.0.0.1' decide anna", "depends"),
+            ("MORE='permitrootlogin without-password' decide root", ""),
+            ("MORE='permitrootlogin yes' decide root", "depends"),
+        ],
+    );
+}
+
+#[test]
+fn an_sshd_that_cannot_be_restricted_is_a_note() {
+    let setup = r#"ALLOWS_ONLY_KEYS=yes; mkdir -p ${SSHD_CONFIG%/*}; : >$SHADOW
+        decide() { echo "$1" >$SSHD_CONFIG; report_logins; echo "${RESULT[restricts-logins]-}"; }"#;
+    let include = "decide 'Include sshd_config.d/*.conf'";
+    Node::new().check(
+        &format!("{SETUP}\n{setup}"),
+        &[
+            (&format!("SSHD='passwordauthentication yes' {include}"), "true"),
+            (&format!("SSHD='passwordauthentication no' {include}"), ""),
+            ("SSHD='passwordauthentication yes' decide 'Port 22'", "note: sshd keeps its passwords…"),
+            ("sshd() { return 255; }; decide ''", "note: it is unknown whether sshd accepts passwords…"),
+        ],
+    );
+}
+
+#[test]
+fn a_held_update_is_an_alert_if_the_advised_command_installs_it() {
+    let setup = r#"ENGINE=26; mkdir -p ${APT_SETTINGS%/*}; printf '    "%s";\n' docker etcd >$APT_SETTINGS
+        held() { rm -f $KNOWN_UPDATES; UPGRADES="Inst $1 [1] ($2 Debian-Security:13/stable-security [amd64])" held_security_updates; }"#;
+    Node::new().check(
+        &format!("{SETUP}\n{setup}"),
+        &[
+            ("held etcd-server 3.5.16-5", "etcd-server"),
+            ("held python3-etcd 0.4.5-7", ""),
+            ("held docker.io 26.1.5+dfsg1-10", "docker.io"),
+            ("held docker.io 28.2.2-0ubuntu1", ""),
         ],
     );
 }

@@ -66,7 +66,7 @@ fn first_address(simulation: &Simulation<'_>, outcome: &Outcome) -> Option<Strin
     outcome.losses.values().map(|loss| &loss.cause).chain(stranded).find_map(|cause| {
         let Cause::FirstAddress(balancer, _) = cause else { return None };
         Some(format!(
-            "on a node without a proxy, the name {} leads to the first proxy. Add the nodes of its clients to its \
+            "on a node without a proxy, the name {} resolves to the first proxy. Add the nodes of its clients to its \
              `placement`, or give it a virtual `address`",
             simulation.topology()[*balancer].name
         ))

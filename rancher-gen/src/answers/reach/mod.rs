@@ -268,28 +268,27 @@ pub fn ask(
 ) -> Result<Reached, InvalidQuestion> {
     let topology = analysis.topology;
     let clients = named(topology, from)?;
-    let (answer, remarks) =
-        match named(topology, to) {
-            Ok(servers) => {
-                let mut remarks = Vec::new();
-                if topology.has_domain(to) {
-                    remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
-                }
-                remarks.extend(front_remark(topology.front_between(&clients, &servers, port), from));
-                let behind_proxy = port_behind_proxy(topology, to, port);
-                remarks.extend(behind_proxy.map(|inner| {
-                    format!("this port of `{to}` belongs to its proxies, which lead to {inner}")
-                }));
-                (analysis.reach().ask(&clients, &servers, behind_proxy.or(port)), remarks)
+    let (answer, remarks) = match named(topology, to) {
+        Ok(servers) => {
+            let mut remarks = Vec::new();
+            if topology.has_domain(to) {
+                remarks.push(format!("`{to}` is a domain too. To ask about its site, write `{to}/`"));
             }
-            Err(unknown) => {
-                let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
-                let mut remarks = words::responses(&routes);
-                let front = routes.iter().find_map(|route| topology.front_of_route(&clients, route));
-                remarks.extend(front_remark(front, from));
-                (answer, remarks)
-            }
-        };
+            remarks.extend(front_remark(topology.front_between(&clients, &servers, port), from));
+            let behind_proxy = port_behind_proxy(topology, to, port);
+            remarks.extend(behind_proxy.map(|inner| {
+                format!("this port of `{to}` belongs to its proxies, which forward to {inner}")
+            }));
+            (analysis.reach().ask(&clients, &servers, behind_proxy.or(port)), remarks)
+        }
+        Err(unknown) => {
+            let (answer, routes) = analysis.reach().ask_domain(&clients, to, port).ok_or(unknown)?;
+            let mut remarks = words::responses(&routes);
+            let front = routes.iter().find_map(|route| topology.front_of_route(&clients, route));
+            remarks.extend(front_remark(front, from));
+            (answer, remarks)
+        }
+    };
     if answer.alike.is_empty() {
         let help = "an endpoint can always reach itself, because no rule applies";
         return Err(InvalidQuestion::new(format!("`{from}` and `{to}` are the same endpoint"), help));

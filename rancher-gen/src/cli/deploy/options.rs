@@ -10,6 +10,7 @@ use rancher_gen::template::Templates;
 
 use super::image;
 use crate::cli::connection::ConnectionArgs;
+use crate::cli::help::OVERRIDES;
 use crate::cli::input::Input;
 use crate::cli::project::SourceArgs;
 use crate::cli::{Failure, Format};
@@ -44,17 +45,17 @@ pub(in crate::cli) struct Args {
     #[arg(long, value_name = "SERVICE=IMAGE", value_parser = image::parse)]
     pub(super) image: Vec<(String, String)>,
     /// The service moves to another node: stop it, and copy its data there
-    #[arg(long = "move", value_name = "SERVICE", value_delimiter = ',')]
+    #[arg(long = "move", value_name = "SERVICE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) moves: Vec<String>,
     /// The database gets a new major version: keep all writers out, dump it with the old image, load and compare the dump
     /// with the new one, and keep the old files. It needs `backup`
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',', conflicts_with = "rollback_on_failure")]
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', conflicts_with = "rollback_on_failure", help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) upgrade: Vec<String>,
     /// Start the service although its data is gone, is not copied or converted, or is only in its backups
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) leave: Vec<String>,
     /// Uninstall the machine with this address, because a copy of it takes its place. Its data stays there
-    #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with = "rollback_on_failure")]
+    #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with = "rollback_on_failure", help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) retire: Vec<Ipv4Addr>,
     /// Fetch the tag of the service's image again, and deploy that build if the tag has moved. With `build`, fetch the
     /// base images, and build although the source is unchanged
@@ -62,20 +63,20 @@ pub(in crate::cli) struct Args {
     pub(super) pull: Vec<String>,
     /// Release only this service's source. Services with another `build` keep their deployed images, and need no source.
     /// All other changes of the file are still deployed
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', hide_short_help = true)]
     pub(super) only_build: Vec<String>,
     /// If a step fails, restore the earlier images, files and firewalls. The exit code is still 1
     #[arg(long)]
     pub(super) rollback_on_failure: bool,
     /// Install this many nodes at the same time, for example to start a new quorum on them. Default: one node first,
     /// then batches that keep two thirds of each service
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=64))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=64), hide_short_help = true)]
     pub(super) at_once: Option<u8>,
     /// Choose the mode of nodes that have two
-    #[arg(long, value_parser = ["managed", "static"])]
+    #[arg(long, value_parser = ["managed", "static"], hide_short_help = true)]
     pub(super) mode: Option<String>,
     /// Only let the firewalls of the running nodes also allow the traffic of the file, before a `terraform apply`
-    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "retire", "pull", "only_build", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"])]
+    #[arg(long, conflicts_with_all = ["secrets", "image", "moves", "upgrade", "leave", "retire", "pull", "only_build", "rollback_on_failure", "mode", "dry_run", "save_survey", "format"], hide_short_help = true)]
     pub(super) open_firewalls: bool,
     #[command(flatten)]
     pub(super) common: CommonArgs,
@@ -94,29 +95,29 @@ pub(in crate::cli) struct CommonArgs {
     #[arg(long, short)]
     pub(super) yes: bool,
     /// Stop the service on a node although it is down on another one
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) interrupt: Vec<String>,
     /// Leave out a node, for example one that does not answer
-    #[arg(long, value_name = "NODE", value_delimiter = ',')]
+    #[arg(long, value_name = "NODE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) skip: Vec<String>,
     /// Use the node's machine although it belongs to another cluster, or is a copy of another machine
-    #[arg(long, value_name = "NODE", value_delimiter = ',')]
+    #[arg(long, value_name = "NODE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
     adopt: Vec<String>,
     /// Take the lock from another deployment. That one finishes its present step, and changes nothing more
-    #[arg(long, conflicts_with = "dry_run")]
+    #[arg(long, conflicts_with = "dry_run", help_heading = OVERRIDES, hide_short_help = true)]
     take_lock: bool,
     /// Accept one kind of risk that a refusal has named
-    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = risks())]
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = risks(), help_heading = OVERRIDES, hide_short_help = true)]
     accept: Vec<String>,
     /// Accept edited-files, firewall-removal, other-authority, ufw, shared-data and take-over-data at once. This can
     /// lose data: prefer --accept
-    #[arg(long)]
+    #[arg(long, help_heading = OVERRIDES, hide_short_help = true)]
     pub(super) force: bool,
     /// Save the answers of the nodes in this file, without secrets, for `rancher-gen replay`
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
     save_survey: Option<PathBuf>,
     /// A folder of templates that override the built-in ones
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true)]
     pub(super) templates: Option<PathBuf>,
     /// Output format. With JSON, the text for people goes to standard error
     #[arg(long, value_enum, default_value_t)]

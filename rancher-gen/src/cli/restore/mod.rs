@@ -75,7 +75,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "FILE")]
     secrets: Vec<PathBuf>,
     /// Start another service although its data is gone
-    #[arg(long, value_name = "SERVICE", value_delimiter = ',')]
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', help_heading = super::help::OVERRIDES, hide_short_help = true)]
     leave: Vec<String>,
 }
 

@@ -54,7 +54,7 @@ pub(super) fn directions(trial: &Trial, topology: &Topology) -> Result<String, F
         sites.iter().filter(|site| site.url.starts_with("http")).map(|site| quoted(&site.url)).collect();
     let mut text = String::new();
     if !urls.is_empty() {
-        text += "\nThe sites answer through the trial's proxy, which leads nowhere else:\n";
+        text += "\nThe sites answer through the trial's proxy, which reaches only the trial:\n";
         for url in &urls {
             let _ = writeln!(text, "  curl --config {} {url}", path("curl"));
         }
@@ -81,7 +81,7 @@ fn view_of_strangers(trial: &Trial, sites: &[Site<'_>]) -> String {
         return String::new();
     };
     format!(
-        "\nThese requests come from {}, which is among the `clients` or `maintenance-clients`. To ask as a stranger:\n  docker exec {} curl -sk --interface {STRANGER} {}\n",
+        "\nThese requests come from {}, which is among the `clients` or `maintenance-clients`. To send one from an unknown address:\n  docker exec {} curl -sk --interface {STRANGER} {}\n",
         site.client,
         trial.internet(),
         quoted(&site.url)

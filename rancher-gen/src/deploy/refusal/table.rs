@@ -294,7 +294,7 @@ refusals! {
     },
     UnsavedData {
         id: "unsaved-data",
-        cause: "A deployment, a restart or a reboot would stop a Redis or Valkey that cannot save, or that does not answer this question in time.",
+        cause: "A deployment, a restart or a reboot would stop a Redis or Valkey that cannot save, or that does not respond to this check in time.",
         acceptance: Acceptance::Planner("the keys since its last save are lost")
     },
     Members {
@@ -305,7 +305,7 @@ refusals! {
     FailingSite {
         id: "failing-site",
         cause: "After the last step, a site [does not answer as its rules imply](../configuration/domains.md#the-check-after-a-deployment).",
-        acceptance: Acceptance::Planner("the version counts as healthy although its site fails")
+        acceptance: Acceptance::Planner("the version is recorded as healthy although its site fails")
     },
     MovedPort {
         id: "moved-port",

@@ -45,7 +45,7 @@ pub(crate) fn listed<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
 
 /// The interfaces that a firewall covers.
 pub(super) fn interfaces(named: &[InterfacePattern]) -> String {
-    if named.is_empty() { "every interface that leads to the network".to_owned() } else { listed(named) }
+    if named.is_empty() { "every external interface".to_owned() } else { listed(named) }
 }
 
 /// Joins the result of [`few`] with commas.

@@ -46,6 +46,8 @@ pub(super) struct Backend {
     /// The name of the cookie for sticky sessions.
     cookie: Option<String>,
     compresses: bool,
+    /// True if its requests can be streams without an end, as with gRPC.
+    takes_streams: bool,
     error_page: Option<String>,
     targets: Vec<Target>,
 }
@@ -148,6 +150,7 @@ pub(super) fn backend(
         // Services under one domain need different cookies.
         cookie: if group.is_sticky { Some(format!("replica-{port}")) } else { None },
         compresses: group.compresses,
+        takes_streams: group.is_http2,
         error_page: group.error_page.as_ref().map(Page::path),
         targets: group.targets.iter().map(target).collect(),
     })

@@ -20,6 +20,9 @@ Unattended-Upgrade::Automatic-Reboot \"false\";
 Unattended-Upgrade::Package-Blacklist {
 ";
 
+/// The first words of the units of databases and voters, for a service that names neither its `product` nor its `data`.
+const SERVERS_WITH_STATE: &str = "cassandra clickhouse consul couchdb elasticsearch etcd influxdb mariadb mongod mysql opensearch patroni postgresql rabbitmq redis valkey vault zookeeper";
+
 /// Returns whether a node installs updates by itself.
 pub(crate) fn are_automatic(topology: &Topology, node: NodeId) -> bool {
     topology.has_default(EditionDefault::AutomaticUpdates) && topology.pool_of(node).has_apt()
@@ -46,19 +49,24 @@ fn held_prefixes(topology: &Topology, node: NodeId) -> BTreeSet<&str> {
     }
     for (instance, process) in topology.processes_on(node).filter(|(_, process)| process.is_packaged) {
         let id = topology[instance].service;
-        let keeps_state = *topology[id].quorum == Quorum::Majority || !stored_data(topology, id).is_empty();
+        // `packages` can also have tools such as openssl, whose updates must not wait. The unit's name tells the server's own.
+        let server = process.unit.split(['-', '.', '@']).next().unwrap_or(&process.unit);
+        let keeps_state = *topology[id].quorum == Quorum::Majority
+            || !stored_data(topology, id).is_empty()
+            || SERVERS_WITH_STATE.split(' ').any(|known| known == server);
         if !keeps_state || topology.is_of_kubernetes(id) {
             continue;
         }
-        // `packages` can also have tools such as openssl, whose updates must not wait. The unit's name tells the server's own.
-        let server = process.unit.split(['-', '.', '@']).next().unwrap_or(&process.unit);
         prefixes.insert(server);
         if !process.packages.iter().any(|package| package.starts_with(server)) {
             prefixes.extend(process.packages.iter().map(String::as_str));
         }
-        // A running PostgreSQL would load the libraries of the new version.
-        if server == "patroni" {
-            prefixes.insert("postgresql");
+        match server {
+            // A running PostgreSQL would load the libraries of the new version.
+            "patroni" => _ = prefixes.insert("postgresql"),
+            // Debian's default-mysql-server is MariaDB.
+            "mysql" => _ = prefixes.insert("mariadb"),
+            _ => {}
         }
     }
     prefixes

@@ -1,5 +1,8 @@
 //! The sandboxes of host processes, and of the rendered units that `directives.rs` does not cover. Source: systemd.exec(5).
 
+use std::collections::BTreeSet;
+use std::path::Path;
+
 use rancher_topology::rollout::stored_data;
 use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Sandbox, Topology};
 
@@ -42,21 +45,33 @@ pub(crate) fn sandbox(topology: &Topology, instance: InstanceId) -> Vec<String> 
         Some(_) => return MANAGEMENT.map(str::to_owned).into(),
         None => return Vec::new(),
     }
-    let service = topology[instance].service;
-    let mut writable = stored_data(topology, service);
-    match topology[service].process.as_ref().map(|process| process.unit.as_str()) {
+    let id = topology[instance].service;
+    let service = &topology[id];
+    // `stored_data` has the folders of the product, and leaves out the disposable ones.
+    let mut writable = BTreeSet::from_iter(stored_data(topology, id));
+    writable.extend(service.process.iter().flat_map(|process| &process.data).map(String::as_str));
+    match service.process.as_ref().map(|process| process.unit.as_str()) {
         // Its start creates the placeholders of certificates.
-        Some("haproxy.service") => writable.push("/etc/haproxy"),
+        Some("haproxy.service") => _ = writable.insert("/etc/haproxy"),
         // Debian's layout has the settings of PostgreSQL there, which Patroni writes.
-        Some("patroni.service") => writable.push("/etc/postgresql"),
+        Some("patroni.service") => _ = writable.insert("/etc/postgresql"),
         _ => {}
     }
     let mut directives: Vec<String> = SERVER.map(str::to_owned).into();
+    // A private /tmp would hide these, and systemd deletes it at each stop.
+    let files = service.files.iter().map(|file| file.path.as_str());
+    if writable.iter().copied().chain(files).any(is_temporary) {
+        directives.retain(|directive| directive != "PrivateTmp=yes");
+    }
     for folder in writable.into_iter().filter(|folder| is_read_only(folder)) {
         let escaped = folder.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%");
         directives.push(format!("ReadWritePaths=\"-{escaped}\""));
     }
     directives
+}
+
+fn is_temporary(path: &str) -> bool {
+    ["/tmp", "/var/tmp"].iter().any(|folder| Path::new(path).starts_with(folder))
 }
 
 /// True for the folders that `ProtectSystem=full` covers.

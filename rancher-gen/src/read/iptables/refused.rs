@@ -136,7 +136,7 @@ impl Written<'_> {
                 )
             }
             "--dports" | "--sports" if value.split([',', ':']).count() > 15 => {
-                "a list can have 15 ports, and a range counts as two".to_owned()
+                "a list can have 15 ports, and a range takes two of them".to_owned()
             }
             "--state" | "--ctstate" | "--dports" | "--sports" if given.values.len() > 1 => {
                 format!("the list after `{name}` cannot contain spaces")

@@ -17,7 +17,7 @@ pub(super) const LINT: Lint = Lint {
              it. This lint recognises known server products by their image, and other servers only by variables such \
              as `PGDATA`. A new volume is empty: if the server has run before, stop it and copy its data there first. \
              If the data is disposable, as in a cache, allow this finding. With `takes-over`, a Redis without volumes and \
-             without options for persistence counts as a cache.",
+             without options for persistence is treated as a cache.",
     source: "Docker documentation, \"Volumes\"; the pages of the official images, \"Where to Store Data\".",
     bad: "\
 services:

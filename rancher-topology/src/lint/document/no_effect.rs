@@ -180,7 +180,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for block in cx.document.chosen.iter().flat_map(|environment| &environment.unused_blocks) {
         findings.push(
             LINT.finding("this override has no effect", *block)
-                .why("no alias leads to the value that it overrides")
+                .why("no alias refers to the value that it overrides")
                 .help("use the names of an `x-` block at the top of the file, or remove it"),
         );
     }

@@ -12,7 +12,7 @@ pub(super) const LINT: Lint = Lint {
     id: "shared-host",
     severity: Severity::Error,
     summary: "Two environments have the same node, virtual address or domain.",
-    reason: "A machine runs one environment, and a domain leads to one. Environments on AWS can use the same addresses \
+    reason: "A machine runs one environment, and a domain points to one. Environments on AWS can use the same addresses \
              if each has a VPC of its own. If plain machines with equal addresses are in separate networks, accept the \
              finding with `allow`: each node still refuses the files of another environment.",
     source: "The addresses and domains of the environments in the file.",
@@ -92,7 +92,7 @@ pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnost
     for (name, (domain, _)) in second.domains().into_iter().filter(|(name, _)| taken.contains_key(name)) {
         found.push(
             LINT.finding(format!("{both} both have the domain {name}"), domain.span)
-                .why("a domain has one record, which leads to one environment")
+                .why("a domain has one record, which points to one environment")
                 .help("set another one in an environment: `domain: staging.example.com` in the service, or `listeners: {443/https: {domain: staging.example.com}}`"),
         );
     }

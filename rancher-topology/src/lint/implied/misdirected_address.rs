@@ -21,7 +21,7 @@ use crate::topology::{NodeId, Probe, ServiceId, ServiceKind, ServiceNetwork};
 pub(super) const LINT: Lint = Lint {
     id: "misdirected-address",
     severity: Severity::Warning,
-    summary: "A variable, command or file has an address that does not lead to its server.",
+    summary: "A variable, command or file has an address that does not reach its server.",
     reason: "In a container with its own network, `localhost` is the container, and the names of nodes do not resolve. \
         Outside the service network, the names of services do not resolve, even on the same node. A written address \
         stays behind when its node is removed or renumbered; `${{ members SERVICE }}` follows the nodes. The public address of a node leads past the \

@@ -8,7 +8,7 @@ use crate::topology::Probe;
 pub(super) const LINT: Lint = Lint {
     id: "domain-port",
     severity: Severity::Warning,
-    summary: "A domain leads to a port that is probably not the one of the site.",
+    summary: "A domain is routed to a port that is probably not the one of the site.",
     reason: "The requests for a `domain` go to the first TCP port of `listen`, or else of `publish`. If that is the port of \
              SSH or mail, the proxy's check passes and every request fails. The port of the health check is not chosen \
              for you, because it can be one for management. In that case, accept this finding with `allow`.",
@@ -58,14 +58,14 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let reordered: Vec<String> =
             reordered.iter().map(|ports| ports.to_string().replace("/tcp", "")).collect();
         let listen = format!("[{}]", reordered.join(", "));
-        let message = format!("the domain {} leads to port {first} of `{}`", domain.value, service.name);
+        let message = format!("the domain {} is routed to port {first} of `{}`", domain.value, service.name);
         findings.push(
             LINT.finding(message, domain.span)
                 .also_up_to(
                     MOST_PLACES,
                     written.listen.iter().flatten().map(|ports| (ports.span, String::new())),
                 )
-                .why(format!("a domain leads to the first port, but {why} port {likely}"))
+                .why(format!("a domain is routed to the first port, but {why} port {likely}"))
                 .help(format!(
                     "write `listen: {listen}`. If {first} has the site, accept this finding with `allow`"
                 ))

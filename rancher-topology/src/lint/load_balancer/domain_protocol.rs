@@ -8,7 +8,7 @@ use crate::topology::Probe;
 pub(super) const LINT: Lint = Lint {
     id: "domain-protocol",
     severity: Severity::Warning,
-    summary: "A domain leads to a usual port of HTTPS or gRPC, and the proxy sends plain HTTP/1.1 there.",
+    summary: "A domain is routed to a usual port of HTTPS or gRPC, and the proxy sends plain HTTP/1.1 there.",
     reason: "A server that expects TLS or HTTP/2 passes a check that only connects, and then fails every request. \
              `protocol` tells the proxy how to speak to it. A port with an HTTP probe is not reported, because that probe tries it.",
     source: "IANA, Service Name and Transport Protocol Port Number Registry; the examples of gRPC use port 50051.",

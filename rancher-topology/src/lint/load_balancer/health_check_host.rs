@@ -11,7 +11,7 @@ pub(super) const LINT: Lint = Lint {
     severity: Severity::Warning,
     summary: "A service's probe needs a `Host` header that the check of an AWS load balancer cannot send.",
     reason: "The HTTP checks of AWS send the target's address as `Host`, and no setting changes that. A server that \
-             accepts only its own name refuses them, so all targets count as unhealthy. Let the server answer the \
+             accepts only its own name refuses them, so all targets are marked unhealthy. Let the server answer the \
              checked path for every name, or add `${{ address }}` to the names that it accepts.",
     source: "User Guide for Application Load Balancers, \"Troubleshoot your Application Load Balancers\".",
     bad: "\
@@ -68,7 +68,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let span = balancer.declared.health_check.as_ref().map_or(balancer.is.span, |own| own.span);
         findings.push(
             LINT.finding(format!("`{}` checks `{name}` without the name `{host}`", balancer.is.name), span)
-                .why("AWS sends the target's address as `Host`, and a server that refuses it counts as unhealthy")
+                .why("AWS sends the target's address as `Host`, and a server that refuses it is marked unhealthy")
                 .help(format!("let `{name}` answer `{}` for every name, and remove `host` from its probe", checked.path)),
         );
     }

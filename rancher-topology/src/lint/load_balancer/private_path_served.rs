@@ -31,7 +31,7 @@ pub(super) const LINT: Lint = Lint {
     reason: "The load balancer compares the path as the client spells it. An application accepts more spellings: Rails \
              takes `//admin` and `/admin.html` for `/admin`. Such a request misses the private rule, and another rule \
              leads it to the same application. No proxy knows all spellings, so only the application can protect one of \
-             its own paths. Two services count as one application if they have the same image or build.",
+             its own paths. Two services are treated as one application if they have the same image or build.",
     source: "CWE-551, Incorrect Behavior Order: Authorization Before Parsing and Canonicalization.",
     bad: with_admin!("shop:1.4.2"),
     good: with_admin!("panel:2.0.1"),

@@ -41,7 +41,7 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
             let is_public =
                 topology.public_pair(&topology[client].placement, &topology[id].placement).is_some();
             let encryption =
-                "`mesh: wireguard` at the top level, because names do not lead to public addresses";
+                "`mesh: wireguard` at the top level, because names do not resolve to public addresses";
             if !cx.flows.from(FlowEndpoint::Service(client)).any(|flow| flow.server == server) {
                 let [client, server] = [client, id].map(|own| topology[own].name.as_str());
                 let edit = Edit::append(None, ["services", client, "traffic-to"], [crate::fix::word(server)]);
@@ -189,7 +189,7 @@ pub(crate) fn database_help(topology: &crate::Topology, client: &str, server: Se
     let database = topology.database_with_server(server)?;
     let (name, port) = (&database.name, database.port);
     Some(format!(
-        "`traffic-to` of `{client}` needs `{name}`; `{{host-of: {name}}}` then leads to the leader, on port {port}. \
+        "`traffic-to` of `{client}` needs `{name}`; `{{host-of: {name}}}` then resolves to the leader, on port {port}. \
          In a container's URL, write `{name}:{port}`"
     ))
 }

@@ -12,7 +12,7 @@ pub(super) const LINT: Lint = Lint {
     id: "unreachable-listener",
     severity: Severity::Note,
     summary: "A service listens on a port that is unreachable and has no declared client.",
-    reason: "The port is not published, no other container shares its network, no overlay leads to it, and no client \
+    reason: "The port is not published, no other container shares its network, no overlay reaches it, and no client \
         is declared. Either a `publish`, `network-of` or `traffic-to` is missing, or the `listen` entry is obsolete \
         and misleads readers.",
     source: "docker-run(1), `--publish`: a container on a bridge has no host port until one is published.",

@@ -10,7 +10,7 @@ use crate::topology::{Probe, StartedBy};
 pub(super) const LINT: Lint = Lint {
     id: "product-health",
     severity: Severity::Warning,
-    summary: "A member counts as healthy while it runs and is not ready.",
+    summary: "A member is reported as healthy while it runs and is not ready.",
     reason: "An update goes on to the next node as soon as a member is healthy. A sealed Vault accepts connections, \
              and `pg_isready` passes on a replica that cannot log in to its leader. With such a check, an update takes \
              down one member after the other, and reports success. The right check is not a default, because it \
@@ -57,7 +57,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             (Some(_), false) => "; add `tls: true` if the port has TLS",
         };
         findings.push(
-            LINT.finding(format!("`{name}` counts as healthy while {}", ready.not_while), place)
+            LINT.finding(format!("`{name}` is reported as healthy while {}", ready.not_while), place)
                 .why("an update then goes on to the next member, and can take all of them down")
                 .help(format!("write `health: {{probe: {probe}}}`{scheme}"))
                 .suggest(vec![Edit::set(None, ["services", name, "health", "probe"], probe)]),

@@ -9,7 +9,7 @@ pub(super) const LINT: Lint = Lint {
     id: "standby-client",
     severity: Severity::Warning,
     summary: "A client uses the name of a service whose members are active and standby.",
-    reason: "The name leads to any member, usually the one on the client's node. It does not follow a failover. A \
+    reason: "The name resolves to any member, usually the one on the client's node. It does not follow a failover. A \
              standby accepts the connection and refuses writes, so a part of the clients cannot write. If the client \
              only reads, as an exporter of metrics does, allow this finding.",
     source: "Redis, \"Sentinel client spec\"; Patroni, \"REST API\", Health check endpoints; the column `active` of each product.",
@@ -50,7 +50,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             let message = format!("`{}` can reach a standby under the name `{}`", client.name, traffic.word);
             findings.push(
                 LINT.finding(message, traffic.span)
-                    .why("the name leads to any member, and only the active one accepts writes")
+                    .why("the name resolves to any member, and only the active one accepts writes")
                     .help(remedy(topology, server)),
             );
         }

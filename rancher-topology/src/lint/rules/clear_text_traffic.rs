@@ -50,7 +50,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "One `allow` for `public-node-traffic` covers an encrypted connection, and also one in clear text.",
     reason: "A reason such as \"the database uses TLS\" is not true of the other connections that the entry covers. Often \
         these are the requests from a proxy to the replicas on other nodes, with the visitors' cookies and passwords. A \
-        connection is plain HTTP if a load balancer or the server's probe speaks that to its port. It counts as encrypted \
+        connection is plain HTTP if a load balancer or the server's probe speaks that to its port. It is treated as encrypted \
         if they use TLS, or if the server has a `certificate`. Nothing is reported if the file shows no difference between \
         the connections of one entry.",
     source: "CWE-319, Cleartext Transmission of Sensitive Information.",

@@ -22,7 +22,7 @@ services:
 pub(super) const LINT: Lint = Lint {
     id: "traffic-unenforced",
     severity: Severity::Warning,
-    summary: "`container-firewall` cannot hold a service to its `traffic-to`.",
+    summary: "`container-firewall` cannot restrict a service to its `traffic-to`.",
     reason: "The firewall knows a service by its own network, and a server by its address. A host process, and a container \
              in the node's network or in a shared one, have no such network. A privileged container, or one with Docker's \
              socket, can remove the rules. The addresses behind a DNS name change, so such a server opens its port on \

@@ -59,7 +59,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             findings.push(
                 LINT.finding(format!("`{name}` does not wait for the end of `{job}`"), word.span)
                     .also(first.span, "has `restart: \"no\"`, but is no job")
-                    .why(format!("`{name}` starts while `{job}` still runs, and also if `{job}` fails"))
+                    .why(format!("`{name}` starts while `{job}` still runs, and even if `{job}` fails"))
                     .help(format!(
                         "write `job: true` in `{job}`, and install with `rancher-gen deploy`. If it is a server, remove its `restart`"
                     ))

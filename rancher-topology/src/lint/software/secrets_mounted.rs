@@ -16,6 +16,9 @@ const PLACES: [&str; 5] = [
     "/var/lib/docker/containers",
 ];
 
+/// A proxy keeps the keys of its certificates and the passwords of `basic-auth` here.
+const PLACES_OF_PROXY: [&str; 3] = ["/etc/haproxy/acme", "/etc/haproxy/certs", "/etc/haproxy/passwords"];
+
 macro_rules! with_volume {
     ($volume:literal) => {
         concat!(
@@ -33,7 +36,7 @@ pub(super) const LINT: Lint = Lint {
     id: "secrets-mounted",
     severity: Severity::Warning,
     summary: "A container mounts a folder of the node that has the secrets of other services.",
-    reason: "A node keeps secrets in /etc/rancher-gen, in /var/lib/rancher-gen, and in Docker's records of its containers. \
+    reason: "A node keeps secrets in /etc/rancher-gen, in /var/lib/rancher-gen, in /etc/haproxy, and in Docker's records of its containers. \
              Only root can read them, but a container runs as root by default, and `:ro` does not prevent reading.",
     source: "The rendered installer; Docker Docs, \"Bind mounts\".",
     bad: with_volume!("/etc:/host/etc:ro"),
@@ -52,16 +55,18 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         }
         for volume in &written.volumes {
             let Some((source, _)) = volume.split_once(':') else { continue };
-            let Some(place) = PLACES.iter().find(|place| Path::new(place).starts_with(source)) else {
-                continue;
-            };
-            let Some(secret) = secret_of_neighbour(topology, id) else { break };
+            let overlaps =
+                |place: &&str| Path::new(place).starts_with(source) || Path::new(source).starts_with(place);
+            let of_services =
+                PLACES.into_iter().find(overlaps).zip(secret_of_neighbour(topology, id).map(Name::as_str));
+            let of_proxy = PLACES_OF_PROXY.into_iter().find(overlaps).zip(secret_of_proxy(topology, id));
+            let Some((place, secret)) = of_services.or(of_proxy) else { continue };
             findings.push(
                 LINT.finding(
                     format!("`{}` can read the secrets of other services", service.name),
                     volume.span,
                 )
-                .here(format!("this contains {place}"))
+                .here(format!("secrets are in {place}"))
                 .why(format!("an intruder in the container gets them too, such as {secret}"))
                 .help("mount only the files that it needs, or give it a `user` other than root"),
             );
@@ -73,4 +78,15 @@ fn secret_of_neighbour(topology: &Topology, id: ServiceId) -> Option<&Name> {
     let instances = topology[id].placement.iter().flat_map(|node| topology.instances_on(*node));
     let mut secrets = instances.flat_map(|instance| topology[topology[*instance].service].secrets());
     secrets.find(|secret| topology[id].secrets().all(|known| known != *secret))
+}
+
+fn secret_of_proxy(topology: &Topology, id: ServiceId) -> Option<&'static str> {
+    for (balancer, haproxy) in topology.haproxies() {
+        let has_keys =
+            topology[balancer].listeners.iter().any(|listener| listener.listen.protocol.needs_certificate());
+        if has_keys && haproxy.nodes.iter().any(|node| topology[id].placement.contains(node)) {
+            return Some("the keys of the proxy's certificates");
+        }
+    }
+    None
 }

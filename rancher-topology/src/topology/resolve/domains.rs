@@ -93,7 +93,7 @@ impl Resolver<'_> {
             for domain in balancer.listeners.iter().flat_map(|listener| &listener.domains) {
                 let (first, zone) = *seen.entry(&domain.name).or_insert((&balancer.name, &*domain.zone));
                 if *first != balancer.name {
-                    let message = format!("the domain {} already leads to `{first}`", domain.name);
+                    let message = format!("the domain {} is already routed to `{first}`", domain.name);
                     self.contradiction(domain.span, message, "give each load balancer its own domain");
                 } else if *zone != *domain.zone {
                     let message = format!("another listener has {} in the zone {zone}", domain.name);

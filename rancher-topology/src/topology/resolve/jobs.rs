@@ -131,7 +131,7 @@ impl Resolver<'_> {
                     topology[*job].name, topology[starter].name
                 ),
                 service.span,
-                "remove `started-by`, or the entry of `after` that leads to the job",
+                "remove `started-by`, or the entry of `after` that waits for the job",
             );
         }
     }

@@ -51,7 +51,7 @@ pub(super) fn refuse(rules: &[Spanned<ListenerRule>], is_on_aws: bool, diagnosti
         } else if is_on_aws && (values > MOST_VALUES_OF_A_RULE || wildcards > MOST_WILDCARDS) {
             diagnostics.push(
                 error("this rule has more than five patterns or more than six wildcards", rule.span)
-                    .help("split it into several rules. `clients` counts as one pattern"),
+                    .help("split it into several rules. `clients` takes one pattern"),
             );
         } else if is_on_aws && rule.host.len().max(rule.path.len()) > MOST_VALUES_OF_A_CONDITION {
             diagnostics.push(

@@ -104,7 +104,7 @@ fn unsuitable_entries(document: &Document) -> Vec<Diagnostic> {
     for (name, balancer) in &document.load_balancers {
         let Some(address) = &balancer.address else { continue };
         let help = if super::kubernetes::is_direct_address(document, name) {
-            "write a DNS name that leads to the servers"
+            "write a DNS name that points to the servers"
         } else {
             "remove `address`. Clients inside use the load balancer's name, and DNS gets the addresses of all its nodes"
         };

@@ -59,6 +59,8 @@ needed() {
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
     if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
+    # With a wrong clock, apt and TLS can refuse the downloads.
+    if [ -z "$DRY" ] && [ -n "${RESULT[pull]-}" ] && has_stopped_time_service; then start_time_service; fi
     install_kernel_modules
     mount_disk
     install_engine

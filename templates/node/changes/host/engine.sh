@@ -82,7 +82,14 @@ start_engine() {
 
 # containerd reads its limits at its start, and running containers outlive it. Some units of Docker require it, and would restart too.
 apply_limits_of_containerd() {
-    local drop_in=containerd.service.d/rancher-gen.conf
-    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] || return 0
-    if unit_is_active containerd.service; then run systemctl restart --job-mode=ignore-dependencies containerd.service; fi
+    local drop_in=containerd.service.d/rancher-gen.conf started
+    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] && unit_is_active containerd.service || return 0
+    if [[ ${PUT[*]-} != *"$drop_in"* ]]; then
+        started=$(date -d "$(property containerd.service ActiveEnterTimestamp)" +%s 2>/dev/null) || started=0
+        newer "$UNITS/$drop_in" "$started" || return 0
+    fi
+    if [ -n "$DRY" ] && is_installed; then
+        say "  note: containerd restarts for its limit of open files. The containers keep running, and get that limit at their next start"
+    fi
+    run systemctl restart --job-mode=ignore-dependencies containerd.service
 }

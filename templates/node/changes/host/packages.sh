@@ -77,6 +77,10 @@ fetch_packages() { # NAMES
         "${APT[@]}" update # never empty
         # An interrupted run leaves packages unconfigured.
         DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a
+        # Only our settings turn it on. Otherwise it would go on without them, and update the databases too.
+        if [[ " $* " == *' unattended-upgrades '* ]]; then
+            debconf-set-selections <<<'unattended-upgrades unattended-upgrades/enable_auto_updates boolean false' || return
+        fi
         # Ubuntu's needrestart would restart other services.
         NEEDRESTART_SUSPEND=yes "${APT[@]}" install --no-install-recommends --no-remove -o Dpkg::Options::=--force-confold "$@" # never empty
     else

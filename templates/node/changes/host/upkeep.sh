@@ -8,7 +8,8 @@ start_automatic_updates() {
     for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
         if unit_is_enabled "$unit" || [ "$UNITS/$unit" -ef /dev/null ]; then continue; fi
         mark_changed
-        run systemctl enable --now "$unit"
+        run systemctl enable "$unit"
+        run systemctl start "$unit"
     done
 }
 

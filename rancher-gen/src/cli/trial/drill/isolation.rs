@@ -150,7 +150,7 @@ fn of_outside_check(context: &Context<'_>, entrance: &Entrance) -> Option<Findin
         visits::request(context, context.trial, entrance.site, &url, entrance.proxy);
     Some(if status == "200" {
         Finding::unconfirmed(format!(
-            "{text}, so a balancer in front would keep this proxy. Let the site's `health` ask for its dependencies"
+            "{text}, so a balancer in front would keep this proxy. Let the site's `health` check its dependencies"
         ))
     } else {
         Finding::ok(format!("{text}, so a balancer in front avoids this proxy"))

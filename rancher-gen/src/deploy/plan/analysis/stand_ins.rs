@@ -93,7 +93,7 @@ pub(super) fn notes(input: PlanInput<'_>, schedule: &Schedule) -> BTreeSet<Strin
         let node = &input.topology[change.node].name;
         for name in &input.survey.of(change.node).state.stand_ins {
             notes.insert(format!(
-                "{node}: the stand-in of an earlier deployment gives its clients back and ends, as soon as {name} is healthy"
+                "{node}: the stand-in of an earlier deployment is drained and removed as soon as {name} is healthy"
             ));
         }
     }

@@ -14,7 +14,7 @@ pub(in crate::deploy::plan) fn restrict(input: PlanInput<'_>, schedule: &mut Sch
             continue;
         }
         let reason = format!(
-            "On {}, {} could no longer log in: sshd would accept only keys, and they have a password but no key there.\n\
+            "On {}, {} could no longer log in: sshd would accept only keys, and a key alone does not let them in.\n\
              Add a key to their ~/.ssh/authorized_keys. To keep a password, end /etc/ssh/sshd_config with the lines \
              `Match User NAME` and `PasswordAuthentication yes`.",
             machine.host.name,

@@ -3,7 +3,7 @@
 use rancher_topology::Topology;
 use rancher_topology::rollout::planning::{member_scripts, without_replica};
 use rancher_topology::rollout::stored_data;
-use rancher_topology::topology::{Pool, ServiceId};
+use rancher_topology::topology::{EditionDefault, Pool, ServiceId};
 use serde::Serialize;
 
 use super::{file_argument, node_names};
@@ -66,6 +66,7 @@ fn subjects(topology: &Topology, kind: &str) -> Option<Vec<ServiceId>> {
     match kind {
         "node" => only_if(topology.nodes.len() > 1),
         "blocked" => only_if(topology.service_ids().any(|id| topology.confines(id))),
+        "restart" => only_if(topology.uses_default(EditionDefault::AutomaticUpdates)),
         "tunnel" => only_if(topology.wireguard.is_some()),
         "docker" | "version" => only_if(topology.pools.iter().any(Pool::has_docker)),
         "domain" => only_if(topology.acme.is_some()),

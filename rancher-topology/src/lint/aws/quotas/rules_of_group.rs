@@ -10,7 +10,7 @@ pub(super) const LINT: Lint = Lint {
     id: "aws-rules-of-group",
     severity: Severity::Warning,
     summary: "A security group has more than sixty rules in one direction.",
-    reason: "By default, AWS allows sixty rules per group in each direction. Each peer counts as one rule, and IPv4 \
+    reason: "By default, AWS allows sixty rules per group in each direction. Each peer takes one rule, and IPv4 \
              and IPv6 are counted separately. Without a quota increase, `terraform apply` fails after creating only \
              some of the group's rules.",
     source: "AWS, Amazon VPC User Guide, \"Amazon VPC quotas\": inbound or outbound rules per security group.",

@@ -12,7 +12,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "`stated.ports`, copied from a wiki page, lists ports that the service neither listens on nor publishes.",
     reason: "`docker ps` prints the ports from an image's `EXPOSE`, even if they have no listener. Every \
         `rancher/server` container shows `3306/tcp` and `8080/tcp`. In a wiki page, these ports look like connections \
-        and lead to unneeded firewall rules.",
+        and cause unneeded firewall rules.",
     source: "rancher/rancher, `server/Dockerfile` (`EXPOSE 8080`, `EXPOSE 3306`); rancher/rancher#5528; Docker, \
              `docker ps`, column PORTS.",
     bad: example!(

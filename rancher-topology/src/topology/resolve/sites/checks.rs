@@ -23,7 +23,7 @@ pub(super) fn check(document: &Document, lost: &Lost, errors: &mut Vec<Diagnosti
                     format!("{} cannot redirect to a wildcard", name.value),
                     name.span,
                 )
-                .help("add the name that it should lead to to `domain`"),
+                .help("add the target of the redirect to `domain`"),
             );
         }
         let mut refuse = |problem: &str, help: &str| {
