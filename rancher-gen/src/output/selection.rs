@@ -48,6 +48,7 @@ impl Selection {
     }
 
     /// With `install`, a missing output is a choice: the installer leaves out the firewall's units if there are no rules.
+    /// Adding `iptables` to such a selection could lock out the users of a node that is meant to have no firewall.
     fn has_units_alone(&self) -> bool {
         self.only.contains(&"systemd") && !self.only.contains(&"install")
     }

@@ -1,6 +1,7 @@
 //! The rules that only a host firewall needs: for clients whose address a network load balancer preserves.
 //!
 //! A security group recognises these packets by the load balancer's group. The node sees only the client's address.
+//! So security groups can treat the load balancer as the sender: `aws-client-address` requires a rule for its group.
 //! Source: User Guide for Network Load Balancers, "Update the security groups for your Network Load Balancer".
 
 use ipnet::IpNet;

@@ -56,6 +56,8 @@ impl Ports {
     }
 }
 
+/// Flows store a whole IP protocol, such as VRRP, as `Ports` with the protocol's number, but rules store it as `Traffic::Protocol`.
+/// So always convert with `Traffic::from(ports)`, never with `Traffic::Ports(ports)`.
 impl From<Ports> for Traffic {
     fn from(ports: Ports) -> Self {
         ports.whole_protocol().map_or(Self::Ports(ports), Self::Protocol)

@@ -38,6 +38,8 @@ pub struct ConfigFile {
 }
 
 /// The facts that the analysis would read from the text of a file that the outputs render.
+///
+/// The model has no text for such a file, for example Patroni's. Add a setting here if a product's row or a lint has to see it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct FileOutline {
     /// The switches that the rows of a product ask for.

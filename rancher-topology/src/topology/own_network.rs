@@ -1,6 +1,9 @@
 //! The network that `container-firewall` gives to each service. A packet's interface then names its sender, and cannot be forged.
 //!
 //! `network` and `bridges` still decide which services find each other by name, so the analysis needs no new kind of route.
+//!
+//! A shared bridge would not do: there a container can forge its neighbour's address, and packets pass no chain without `br_netfilter`.
+//! The price is Docker's DNS, so the firewall's loader writes each service's `/etc/hosts`.
 
 use std::net::Ipv4Addr;
 

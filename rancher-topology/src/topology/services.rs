@@ -415,6 +415,8 @@ pub enum EnvironmentValue {
 }
 
 /// A mesh of tunnels that forwards a service's port between all nodes of its pool.
+///
+/// [`Self::end`] computes each tunnel on demand, because storing them would take 4·N² rows for N nodes.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Mesh {

@@ -29,6 +29,9 @@ const MOST_DEPLOYMENTS: usize = 50;
 pub(super) type Place = (Ipv4Addr, String, String);
 
 /// Version 0.1.2 reads and writes only the first three fields.
+///
+/// `versions` keeps its limit of two entries, so that a repeated `rollback` stops and 0.1.2 can still read it.
+/// All releases read only the last line of the file, so the line before it can hold a summary for the node's scripts, which parse no JSON.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct History {

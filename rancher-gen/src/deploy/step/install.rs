@@ -1,4 +1,7 @@
 //! Installs the new version on some nodes at the same time.
+//!
+//! A node's stand-in, drain and data move are tasks inside this step, so that one step number covers the node's whole turn.
+//! Only stand-ins that start on several nodes together have a separate step. A batch shares its requests to peers and proxies.
 
 use std::sync::Mutex;
 

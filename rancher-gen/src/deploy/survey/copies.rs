@@ -1,4 +1,7 @@
 //! Machines with a copy of a node's disk. No deployment to a copy changes its original, unless the user names that one's address.
+//!
+//! If the file names only copies, they get a new cluster id and forget the former nodes and versions, because each of these
+//! would direct a later command to the original. The survey only reads the original's status, and takes no lock there.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

@@ -1,5 +1,7 @@
 //! Scripts that provide what a compose file needs before `up`: private images, named volumes, files with secrets,
 //! encoded secrets, and the folders of `files`.
+//!
+//! Compose owns no named volume and no secret file, so it neither prefixes nor removes a volume.
 
 use std::collections::BTreeSet;
 

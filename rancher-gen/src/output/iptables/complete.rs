@@ -2,6 +2,8 @@
 //!
 //! Each is the text of a partial file, with the jump from PREROUTING and with addresses in place of sets. So both forms
 //! have the same rules, also with a user's template.
+//!
+//! `install.sh` does not install this subfolder.
 
 use rancher_topology::policy::HostPolicy;
 use rancher_topology::topology::NodeId;

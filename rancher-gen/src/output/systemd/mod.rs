@@ -7,6 +7,9 @@
 //!
 //! Every container has exactly one supervisor. It is Docker, except that a unit supervises the owner of a shared
 //! network namespace.
+//!
+//! The two targets exclude each other for that reason. Static mode does not start the containers of a starter with
+//! `replaceable: false`; the rendered folder `rancher/STARTER/` has the instructions for those.
 
 mod directives;
 mod job;

@@ -1,4 +1,6 @@
 //! Gives a site that starts first its second host port, or finds the reason why it gets none.
+//!
+//! The second port is not added to `publish`, because a container publishes only one of the two ports at a time.
 
 use std::collections::BTreeSet;
 use std::iter::repeat;

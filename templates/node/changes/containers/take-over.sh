@@ -1,5 +1,8 @@
 # --- the take-over of containers that ran here before ----------------------------------------------------------------
 # Owns the decision what to stop and to copy, and these changes.
+#
+# A take-over runs before the units are installed, and records each change before making it. Otherwise a reboot could start
+# old and new containers on the same data.
 
 # The ids of the containers to stop, oldest first; and ID, TARGET, SOURCE FOLDER and VOLUME for each copy.
 TO_STOP=() TO_COPY=()

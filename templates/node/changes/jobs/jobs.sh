@@ -1,5 +1,8 @@
 # --- jobs, and the services that wait for them -----------------------------------------------------------------------
 # Owns their installation and their runs.
+#
+# A job has its own files, secrets and unit, so it can be installed and run before anything else changes.
+# Its container belongs to no stack, and its name differs from the service's.
 
 # Set while a node is installed only as far as a job needs it, and while only the files of one job are installed.
 BEFORE_JOBS='' ONLY_JOB=''

@@ -1,5 +1,7 @@
 # --- changes of the members of a host process ------------------------------------------------------------------------
 # Owns the switch before a planned stop, and the steps of a member that joins or leaves.
+#
+# The node switches over right before it stops a member, because the leader can have changed since the plan was made.
 
 # etcd refuses a change for some seconds after the last one, and a promotion until the learner has caught up.
 poll_member_script() { # PROCESS SCRIPT [MEMBER ADDRESS]: sets `told` of the caller

@@ -1,5 +1,7 @@
 # --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended ------------------
 # Owns their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
+#
+# Gates are stored on disk and survive installations, so a failed deployment opens nothing.
 
 # Prints a configuration with these gates alone. The answers for the certificate authority come before the forwarded headers.
 with_gates() { # CONFIGURATION ROWS

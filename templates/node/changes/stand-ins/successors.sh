@@ -4,6 +4,9 @@
 # Compose keeps a container whose labels have its project, its service and the hash of its definition. But it never creates
 # a second one with these labels, and Docker cannot change them. So Compose creates a draft that never starts, and the
 # stand-in is a copy of that draft with the right labels.
+#
+# The copy has the hash of the real definition, whose port is a variable. It has no restart policy until it takes over,
+# so a reboot never starts a version that has failed.
 
 # Only the containers of compose.yaml can start first.
 REGULAR_PROJECT=rancher-gen-person

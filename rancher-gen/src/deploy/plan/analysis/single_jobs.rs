@@ -12,6 +12,7 @@ use crate::deploy::report::Plan;
 use crate::output::jobs::version;
 
 /// Corrects the `due` jobs that move to a spare node or back. The history decides, because the new node has missed their runs.
+/// That node's own record can belong to an earlier build.
 pub(super) fn hand_over(
     input: PlanInput<'_>,
     due: &mut BTreeMap<ServiceId, Vec<NodeId>>,

@@ -1,4 +1,7 @@
 //! The phases that close sites before the services change, and open them afterwards.
+//!
+//! They use gates, which add restrictions to whichever configuration a proxy has. Installing the proxies first or last
+//! instead would also change their targets at the wrong time.
 
 use std::sync::atomic::AtomicBool;
 
