@@ -44,6 +44,7 @@ nav:
           - A public UDP or TCP port: guides/udp-port.md
           - Rules for a site: guides/sites.md
           - Cloudflare: guides/cloudflare.md
+          - Wildcards and private sites: guides/wildcard-certificates.md
       - Set up servers:
           - Rented servers: guides/rented-servers.md
           - An existing cluster: guides/existing-cluster.md

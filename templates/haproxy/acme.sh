@@ -15,12 +15,15 @@ set -u -o pipefail
 
 # For each domain: NAME.pem, whose first line is the directory that issued it, and the last problem in NAME.dns or NAME.failed.
 # NAME.DIGEST.issued is the last certificate of each directory. No installation removes these, because authorities limit the number of orders.
+# In these files and in the functions, NAME has `_` for the `*` of a wildcard, as in the files of lego.
 STORE=/etc/haproxy/acme
 KEY=$STORE/account.key
 MAP=$STORE/account.map
 WORK=/run/rancher-gen-acme
 DEPLOYMENT=/run/rancher-gen-deployment
 DIRECTORY='' EMAIL='' DOMAINS='' PUBLIC='' PROXIES=1 BEHIND=''
+DNS_PROVIDER='' DNS_SETTINGS=() DNS_SECRETS=() RESOLVERS='' PROVABLE_BY_HTTP='' POSITION=0
+SECRETS=/etc/haproxy/acme.secrets
 
 . haproxy/socket.sh
 
@@ -75,10 +78,10 @@ create_key() { thumbprint >/dev/null || import_key < <(openssl ecparam -name pri
 
 prepare() {
     local name text
-    for name in $DOMAINS; do
+    for name in ${DOMAINS//\*/_}; do
         if [ -s "$STORE/$name.pem" ]; then continue; fi
         text=$(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -days 365 \
-            -subj '/CN=placeholder of rancher-gen' -addext "subjectAltName=DNS:$name" 2>/dev/null) || die "OpenSSL cannot create a placeholder"
+            -subj '/CN=placeholder of rancher-gen' -addext "subjectAltName=DNS:${name/#_/*}" 2>/dev/null) || die "OpenSSL cannot create a placeholder"
         put "$STORE/$name.pem" placeholder "$text"
     done
     [ -s "$MAP" ] || put "$MAP" "account $(thumbprint || echo none)"
@@ -124,7 +127,7 @@ load() { # NAME
 describe() { # NAME
     local age expiry state=pending problem=''
     read -r age expiry < <(age "$1")
-    if [ -e "$STORE/$1.dns" ]; then
+    if [[ -e $STORE/$1.dns && -z $DNS_PROVIDER ]]; then
         state=waiting-for-dns problem=$(<"$STORE/$1.dns")
     elif read_failure "$1"; then
         state=failed problem="$REASON. The timer tries again after $(date -ud "@$RETRY" '+%F %R') UTC"
@@ -137,13 +140,13 @@ describe() { # NAME
     overdue | expired) state=$age ;;
     esac
     if [ "$state" = valid ] && ! is_loaded "$1"; then state=failed problem='HAProxy does not run, or has not loaded the certificate'; fi
-    printf '%s\t%s\t%s\t%s\n' "$1" "$state" "$expiry" "$problem"
+    printf '%s\t%s\t%s\t%s\n' "${1/#_/*}" "$state" "$expiry" "$problem"
     [ "$state" = valid ]
 }
 
 status() {
     local name code=0
-    for name in $DOMAINS; do describe "$name" || code=3; done
+    for name in ${DOMAINS//\*/_}; do describe "$name" || code=3; done
     return "$code"
 }
 
@@ -201,6 +204,31 @@ dns_problem() { # NAME THUMBPRINT
     if [[ -n $silent && -n $PUBLIC && -z $has_front ]]; then echo "it leads to $silent, which does not answer on port 80"; fi
 }
 
+# --- the shared TXT record --------------------------------------------------------------------------------------------
+
+# All proxies write the same record, and some providers replace its other values. So the clock gives the timers their turns,
+# which needs no answer from another proxy. An order starts early enough to end within its turn.
+TURN_SECONDS=1800 DNS_ORDER_SECONDS=1200
+
+has_turn() {
+    local now
+    if [[ -z $DNS_PROVIDER || $PROXIES == 1 ]]; then return; fi
+    now=$(date +%s)
+    ((now / TURN_SECONDS % PROXIES == POSITION && now % TURN_SECONDS < TURN_SECONDS - DNS_ORDER_SECONDS))
+}
+
+# The names that this run has ordered.
+ORDERED=''
+
+# A name and its wildcard have one record, and the authority can still have its last value: Let's Encrypt caches for 60 s.
+# lego has a variable for this wait, but applies it only within one order.
+wait_for_record() { # NAME
+    local seconds=60 pattern='_SEQUENCE_INTERVAL=([0-9]+)( |$)'
+    if [[ " $ORDERED " != *" _.$1 "* ]]; then return; fi
+    if [[ ${DNS_SETTINGS[*]} =~ $pattern ]]; then seconds=${BASH_REMATCH[1]}; fi
+    sleep "$seconds"
+}
+
 # --- orders -----------------------------------------------------------------------------------------------------------
 
 # Let's Encrypt allows five failed validations of a name in an hour, for all proxies together.
@@ -218,13 +246,55 @@ read_failure() { # NAME: sets FAILURES, RETRY and REASON
 
 record_failure() { put "$STORE/$1.failed" "$DIRECTORY $2 $(($(date +%s) + $(pause_after "$2"))) $3"; } # NAME FAILURES REASON
 
-# lego starts from an empty folder, and finds the account by its key. With a web root, it needs no port.
-run_lego() { # NAME
+# lego starts from an empty folder, and finds the account by its key.
+call_lego() { # SECONDS NAME OPTIONS
     local host=${DIRECTORY#https://}
     host=${host%%/*}
-    rm -rf "$WORK" && mkdir "$WORK" && install -D -m 600 "$KEY" "$WORK/accounts/${host//:/_}/$EMAIL/keys/$EMAIL.key" &&
-        timeout --verbose 180 lego --server "$DIRECTORY" --path "$WORK" --email "$EMAIL" --accept-tos --key-type ec256 \
-            --domains "$1" --http --http.webroot "$WORK" run </dev/null >/dev/null
+    rm -rf "$WORK" && mkdir "$WORK" && install -D -m 600 "$KEY" "$WORK/accounts/${host//:/_}/$EMAIL/keys/$EMAIL.key" || return
+    local command=(timeout --verbose "$1" lego --server "$DIRECTORY" --path "$WORK" --email "$EMAIL" --accept-tos --key-type ec256
+        --domains "${2/#_/*}" "${@:3}" run)
+    # The subshell keeps the provider's variables away from this script and from other programs.
+    (
+        # lego before 4.9 follows a CNAME record only with this variable.
+        if [ "$3" = --dns ]; then export LEGO_EXPERIMENTAL_CNAME_SUPPORT=true "${DNS_SETTINGS[@]}" "${DNS_SECRETS[@]}"; fi
+        exec "${command[@]}" </dev/null >/dev/null
+    )
+}
+
+# With a web root, lego needs no port.
+prove_by_http() { call_lego 180 "$1" --http --http.webroot "$WORK"; } # NAME
+
+prove_by_dns() { # NAME
+    local address log options=(--dns "$DNS_PROVIDER")
+    for address in $RESOLVERS; do options+=(--dns.resolvers "$address"); done
+    # shellcheck source=/dev/null
+    . "$SECRETS" 2>/dev/null || { echo "$SECRETS cannot be read: run \`rancher-gen deploy\`" && return 1; }
+    log=$(call_lego "$DNS_ORDER_SECONDS" "$1" "${options[@]}" 2>&1) && return
+    # A wrong login also fails the removal of the record, which would repeat the error.
+    without_secrets "$log" | grep -v 'acme: cleaning up failed'
+    return 1
+}
+
+# A provider's error can quote its request. A value is encoded in the query of a URL, and can be a list of several tokens.
+without_secrets() { # TEXT
+    local text=$1 entry part parts
+    for entry in "${DNS_SECRETS[@]}"; do
+        IFS=$' \t\r\n,:"' read -rd '' -a parts <<<"${entry#*=}"
+        for part in "${entry#*=}" "${parts[@]}"; do
+            if [ "${#part}" -ge 4 ]; then text=${text//"$part"/***}; fi
+        done
+    done
+    sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$text"
+}
+
+# The provider need not have the zone of each domain, so a public site keeps the way that works without it.
+run_lego() { # NAME
+    local log
+    if [ -z "$DNS_PROVIDER" ]; then prove_by_http "$1"; return; fi
+    log=$(prove_by_dns "$1") && return
+    if [[ " $PROVABLE_BY_HTTP " == *" $1 "* && -z $(dns_problem "$1" "$(thumbprint)") ]] && prove_by_http "$1" 2>/dev/null; then return; fi
+    echo "$log"
+    return 1
 }
 
 last_error() { sed -E '/\[INFO\]/d; s|^[0-9/]{10} [0-9:]{8} ||' | tail -n4 | tr -s '[:cntrl:] ' ' ' | sed 's/[ .]*$//' | cut -c-600; }
@@ -237,7 +307,7 @@ order() { # NAME, after `read_failure`
     if [ "$(date +%s)" -ge "$RETRY" ]; then count=$((count + 1)); fi
     # The record comes first, so that neither a crash nor a full disk repeats orders.
     record_failure "$1" "$count" 'an order has started, and has not finished'
-    echo "ordering a certificate for $1"
+    echo "ordering a certificate for ${1/#_/*}"
     if ! log=$(run_lego "$1" 2>&1); then
         record_failure "$1" "$count" "$(last_error <<<"$log")"
     elif ! public=$(x509 "$files.crt" -pubkey) || [ "$public" != "$(openssl pkey -in "$files.key" -pubout)" ]; then
@@ -251,16 +321,22 @@ order() { # NAME, after `read_failure`
 }
 
 order_if_due() { # NAME THUMBPRINT order|renew
-    local age problem
+    local age problem=''
     age=$(age "$1")
     if [[ $age == missing* && -s $(issued_file "$1") ]]; then put "$STORE/$1.pem" "$(<"$(issued_file "$1")")" && age=$(age "$1"); fi
     if [[ $age == fresh* ]]; then return; fi
     if read_failure "$1" && [ "$3" = renew ] && [ "$(date +%s)" -lt "$RETRY" ]; then return; fi
-    problem=$(dns_problem "$1" "$2")
+    if [ -n "$DNS_PROVIDER" ]; then
+        wait_for_record "$1"
+        if [ "$3" = renew ] && ! has_turn; then return; fi
+    else
+        problem=$(dns_problem "$1" "$2")
+    fi
     # The authority can have another way to the proxies than this node, so the test must not let a certificate expire.
     if [[ -n $problem && $age =~ ^(missing|due) ]]; then put "$STORE/$1.dns" "$problem" && return; fi
     rm -f "$STORE/$1.dns"
     order "$1"
+    ORDERED+=" $1"
 }
 
 order_all() { # order|renew
@@ -269,8 +345,9 @@ order_all() { # order|renew
     if [ "$PROXIES" = 1 ]; then create_key; fi
     publish_account
     if account=$(thumbprint); then
-        [[ $(ask_haproxy "show map $MAP") == *"$account"* ]] || die "HAProxy does not answer challenges. See: systemctl status haproxy"
-        for name in $DOMAINS; do
+        [[ -n $DNS_PROVIDER || $(ask_haproxy "show map $MAP") == *"$account"* ]] ||
+            die "HAProxy does not answer challenges. See: systemctl status haproxy"
+        for name in ${DOMAINS//\*/_}; do
             order_if_due "$name" "$account" "$1"
             load "$name"
         done
@@ -280,13 +357,13 @@ order_all() { # order|renew
 
 replace() { # NAME
     local name is_known=''
-    for name in $DOMAINS; do [ "$name" != "$1" ] || is_known=yes; done
-    [ -n "$is_known" ] || die "$1 is not among the domains of this proxy: $DOMAINS"
+    for name in ${DOMAINS//\*/_}; do [ "$name" != "$1" ] || is_known=yes; done
+    [ -n "$is_known" ] || die "${1/#_/*} is not among the domains of this proxy: $DOMAINS"
     thumbprint >/dev/null || die "this proxy has no account key: run \`rancher-gen deploy\`"
     read_failure "$1"
     order "$1"
     # The status would hide the failure, because the old certificate is still fresh.
-    if read_failure "$1"; then die "$1 keeps its certificate: $REASON"; fi
+    if read_failure "$1"; then die "${1/#_/*} keeps its certificate: $REASON"; fi
     load "$1"
     describe "$1"
 }
@@ -310,7 +387,7 @@ main() { # ACTION
     status) status ;;
     order) lock && order_all order ;;
     renew) lock && { deployment_runs || order_all renew; } ;;
-    "replace ${2-}") lock && replace "$2" ;;
+    "replace ${2-}") lock && replace "${2/#\*/_}" ;;
     # The start of HAProxy must not wait for an order.
     prepare) mkdir -p "$STORE" && prepare ;;
     account) thumbprint ;;

@@ -58,3 +58,65 @@ fn the_plan_names_the_terms_only_for_new_certificates() {
     assert_says(&notes("name:", "acme: https://ca.test/dir\nname:"), "termsOfService");
     assert!(!notes("1.0.0", "1.0.1").contains("certificates"));
 }
+
+const BY_DNS: &str =
+    "acme: {dns: {provider: desec, environment: {DESEC_TOKEN: {secret: DNS_TOKEN}, DESEC_TTL: 3600}}}\n";
+
+fn with_wildcard() -> String {
+    SITE.replace("shop.example.com", "['*.example.com', example.com]") + BY_DNS
+}
+
+#[test]
+fn mistakes_in_a_dns_provider_have_a_remedy() {
+    for (from, to, expected) in [
+        ("desec", "desec", "no findings"),
+        (BY_DNS, "", "needs a DNS provider or your own certificate"),
+        ("desec", "cloudflare", "the lego of Debian 13 lacks the DNS provider `cloudflare`"),
+        ("desec", "hetzner", "knows only a former API of `hetzner`"),
+        ("desec", "digitalocen", "if you mean `digitalocean`"),
+        ("desec", "deSEC", "in lower case"),
+        ("desec", "manual", "cannot renew a certificate"),
+        (
+            "acme: {dns: {provider: desec",
+            "allow: {acme-dns-provider: Ours}\nacme: {dns: {provider: cloudflare",
+            "1 allowed",
+        ),
+        ("{secret: DNS_TOKEN}", "hunter2", "`DESEC_TOKEN` contains a plaintext secret"),
+        ("DESEC_TTL: 3600", "OVH_CONSUMER_KEY: k7Vq2xR9mTz4h8Wn3bC6", "contains a plaintext secret"),
+        ("{secret: DNS_TOKEN}", "'a:${{ secret DNS_TOKEN }}'", "put all of it into a secret"),
+        ("{secret: DNS_TOKEN}", "{pool-size: app}", "only a plain text or a secret"),
+        ("DNS_TOKEN", "dns-token", "cannot be the name of a secret"),
+        ("DESEC_TTL", "desec ttl", "is not a variable of lego"),
+    ] {
+        let ran = rancher_gen_fed(&top(), &["validate", "-"], &with_wildcard().replace(from, to));
+        assert_says(&(ran.out + &ran.err), expected);
+    }
+}
+
+#[test]
+fn a_dns_provider_orders_wildcards_and_its_login_stays_a_reference() {
+    let tree = without_docs(&with_wildcard()).tree;
+    let of_proxy = |name: &str| file(&tree, &format!("nodes/b/processes/haproxy/files/etc/haproxy/{name}"));
+    assert_says(of_proxy("sites-443.list"), "/etc/haproxy/acme/_.example.com.pem *.example.com");
+    assert_says(of_proxy("acme.secrets"), "DNS_SECRETS+=(DESEC_TOKEN=${{ secret DNS_TOKEN shell }})");
+    for line in ["hostmaster@example.com", "DESEC_TTL=3600", "PROVABLE_BY_HTTP=example.com #", "POSITION=1"] {
+        assert_says(of_proxy("acme.conf"), line);
+    }
+    assert_says(file(&tree, "nodes/b/secrets.env.example"), "DNS_TOKEN");
+    assert_says(&rancher_gen_fed(&top(), &["show", "-"], &with_wildcard()).out, "secret: DNS_TOKEN");
+    let [old, new] = [SITE, &with_wildcard()].map(|text| Version::load(text, None, None).unwrap());
+    assert_says(&plan(&old, &new, &Options::default()).notes.concat(), "through the DNS provider desec");
+}
+
+#[test]
+fn a_private_load_balancer_needs_no_port_80_with_a_dns_provider() {
+    let text = SITE
+        .replace("domain: shop.example.com", "publish: '3000:3000'")
+        .replace("'app:22'", "['app:22', front]")
+        + "load-balancers: {front: {kind: haproxy, placement: app, targets: app, scheme: internal, \
+           listeners: {listen: 8443/https, forward: 3000/http, domain: wiki.example.com}}}\n";
+    let ran = rancher_gen_fed(&top(), &["validate", "-"], &text);
+    assert_says(&(ran.out + &ran.err), "cannot get a certificate");
+    let tree = without_docs(&(text + BY_DNS)).tree;
+    assert_says(file(&tree, "nodes/a/processes/haproxy/files/etc/haproxy/acme.conf"), "PROVABLE_BY_HTTP=''");
+}

@@ -49,6 +49,7 @@ impl Created {
         self.add(Listener::new("80/tcp".parse()?));
         self.add(ListenerRule::new("8080/http".parse()?));
         self.add(Acme::default());
+        self.add(AcmeDns::new("desec".parse()?));
         self.add(Kubernetes::new("v1.35.7+rke2r1".parse()?, "server".parse()?, "10.0.1.100".parse()?));
         self.add(Rancher::new("2.14.3".parse()?, "rancher.example.com".parse()?));
         self.add(Snapshots::default());

@@ -1,10 +1,13 @@
 //! The certificate authority for the domains of `haproxy`.
 
+use std::net::IpAddr;
+
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Spanned;
-use crate::scalar::Text;
+use super::{Environment, OneOrMany, Spanned};
+use crate::scalar::{Key, Name, Text};
 
 /// A certificate authority with the protocol ACME.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize, JsonSchema)]
@@ -17,4 +20,24 @@ pub struct Acme {
     /// The contact address of a new account. Default: `hostmaster@` and the first domain.
     #[serde(default)]
     pub email: Option<Spanned<Text>>,
+    /// The DNS provider through which the proxies prove their domains. A wildcard needs it, and so does a site that the
+    /// authority cannot reach. Default: the authority checks each domain on port 80.
+    #[serde(default)]
+    pub dns: Option<Spanned<AcmeDns>>,
+}
+
+/// A DNS provider of lego, which writes the TXT records `_acme-challenge`.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[non_exhaustive]
+pub struct AcmeDns {
+    /// The provider's code in lego: `desec`, `ovh`, `rfc2136` or `exec`.
+    pub provider: Spanned<Name>,
+    /// The provider's variables, each with a text or a secret: `{DESEC_TOKEN: {secret: DNS_TOKEN}}`.
+    #[serde(default)]
+    pub environment: IndexMap<Spanned<Key>, Spanned<Environment>>,
+    /// The DNS servers that lego asks for the public zone, if the nodes see an internal zone of the same name.
+    /// Default: those of each node.
+    #[serde(default)]
+    pub resolvers: OneOrMany<Spanned<IpAddr>>,
 }

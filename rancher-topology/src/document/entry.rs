@@ -180,7 +180,7 @@ pub struct Listener {
     #[serde(default)]
     pub certificate: Option<Spanned<Name>>,
     /// For the kind `haproxy`: the name of a secret with the certificate chain and the private key. A wildcard in `domain`
-    /// needs it, or `certificate`.
+    /// needs it, or `certificate`, or `dns` under `acme`.
     #[serde(default)]
     pub certificate_secret: Option<Spanned<Name>>,
     /// Variables with more certificates, chosen by the host name that a client asks for. Kinds `application` and `network`.

@@ -69,7 +69,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use acme::Acme;
+pub use acme::{Acme, AcmeDns};
 pub use alerts::Alerts;
 pub use allow::{Allow, Allowance};
 pub use backups::{Backup, Backups, FolderCopy, ProductBackup};

@@ -1,7 +1,8 @@
 //! Converts a topology to the output of `show`, in the order of the topology file.
 
 use crate::Topology;
-use crate::topology::{Acme, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
+use crate::scalar::Name;
+use crate::topology::{Acme, AcmeDns, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
 
 use super::Shown;
 use super::databases::{database, database_cluster};
@@ -132,11 +133,25 @@ fn acme(acme: &Acme) -> Shown {
     let mut own = Fields::default();
     own.add("directory", known(&acme.directory, text));
     own.add("email", known(&acme.email, text));
+    own.maybe("dns", acme.dns.as_ref().map(acme_dns));
     own.done()
 }
 
+fn acme_dns(dns: &AcmeDns) -> Shown {
+    let settings = dns.settings.iter().map(|(name, value)| (name.clone(), text(value)));
+    let secrets = dns.secrets.iter().map(|(name, value)| (name.clone(), secret(value)));
+    let mut fields = Fields::default();
+    fields.add("provider", text(&dns.provider));
+    fields.named("environment", settings.chain(secrets));
+    fields.list("resolvers", dns.resolvers.iter().map(text));
+    fields.done()
+}
+
+fn secret(name: &Name) -> Shown {
+    Shown::Map(vec![("secret".to_owned(), text(name))])
+}
+
 fn alerts(topology: &Topology, alerts: &Alerts) -> Shown {
-    let secret = |name| Shown::Map(vec![("secret".to_owned(), text(name))]);
     let mut own = Fields::default();
     own.add("webhook", secret(&alerts.webhook));
     own.maybe("heartbeat", alerts.heartbeat.as_ref().map(secret));

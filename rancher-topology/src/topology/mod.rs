@@ -61,7 +61,7 @@ mod workloads;
 use std::ops::Index;
 
 pub use access::{Access, Permission};
-pub use acme::Acme;
+pub use acme::{Acme, AcmeDns};
 pub use alerts::Alerts;
 pub use assertion::Assertion;
 pub use aws_rules::{AwsAction, AwsRule};

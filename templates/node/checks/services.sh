@@ -80,13 +80,25 @@ report_gates() {
 
 # A plan needs the state for the new domains and the new directory.
 report_acme() {
-    local script=$ACME name state expiry problem account
+    local script=$ACME name state expiry problem account title
     if [ "$ACTION" = inspect ]; then script=$NEW_ACME; fi
     if [ ! -e "$script" ]; then return; fi
     if account=$(bash "$script" account); then report_string acme-account "$account"; fi
     while IFS=$TAB read -r name state expiry problem; do
         report_row domains "$name" "$state" "${expiry#-}" "$problem"
-        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
+        # An alert cannot contain `*`.
+        title="the certificate of $name"
+        if [[ $name == '*.'* ]]; then title="the wildcard certificate of ${name#??}"; fi
+        if [ "$state" != valid ]; then
+            problem domain "$name" "$title has the state $state"
+        elif [ -z "$problem" ] || ! grep -qs '^DNS_PROVIDER=' "${script%.sh}.conf"; then
+            continue
+        elif [[ $problem == 'an order has started'* ]]; then
+            # An order through a DNS provider can take several rounds of the watcher.
+            undecided domain "$name"
+        else
+            problem domain "$name" "$title could not be renewed, and expires on $expiry"
+        fi
     done < <(bash "$script" status)
 }
 

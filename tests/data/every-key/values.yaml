@@ -112,7 +112,8 @@ values:
     domain: [another.example.com]
     zone: [api.example.com, shop.example.com, example.com]
   ListenerRule: {host: [other.example.com], path: [/other/*]}
-  Acme: {directory: ["https://other.example.com/directory"], email: [ops@example.com]}
+  Acme: {directory: ["https://other.example.com/directory"], email: [ops@example.com], dns: [{provider: desec}]}
+  AcmeDns: {provider: [ovh], environment: [{DESEC_TTL: "3600"}], resolvers: [192.0.2.53]}
   Starter: {service: [site], because: [Another reason]}
   Service:
     image: ["another:2.0.0"]

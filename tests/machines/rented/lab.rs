@@ -25,7 +25,7 @@ pub(super) const SERVERS: [Server; 3] = [
 ];
 
 /// The stranger's address, with DNS and the authority.
-const INTERNET: &str = "198.51.100.250";
+pub(super) const INTERNET: &str = "198.51.100.250";
 
 /// A process that ends with the test.
 pub(super) struct Process(Child);
@@ -38,6 +38,10 @@ impl Drop for Process {
 }
 
 impl Process {
+    pub(super) fn start(command: &mut Command) -> Self {
+        Self(command.spawn().unwrap())
+    }
+
     pub(super) fn visitors(command: &mut Command) -> Self {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let (mut process, mut line) = (Self(command.spawn().unwrap()), String::new());
@@ -64,6 +68,11 @@ pub(super) struct Lab {
 
 impl Lab {
     pub(super) fn new() -> Self {
+        Self::with_name_server(start_simple_dns)
+    }
+
+    /// `point` works only with the server of `new`.
+    pub(super) fn with_name_server(start_dns: fn(&Cluster) -> Process) -> Self {
         // With this prefix, all public addresses are on one link.
         let mut cluster =
             Cluster::new(&People { operator: "198.51.100.200/4", stranger: "198.51.100.250/4" }, &[]);
@@ -86,13 +95,14 @@ impl Lab {
             writeln!(ssh, "Host {name}\nHostName {v4}").unwrap();
         }
         fs::write(cluster.desk().join("ssh_config"), ssh).unwrap();
-        let lab = Self { _servers: start_internet(&cluster), _private: private, cluster };
+        let lab =
+            Self { _servers: [start_dns(&cluster), start_pebble(&cluster)], _private: private, cluster };
         let root = format!("--cacert pebble.crt -o root.crt https://{INTERNET}:15000/roots/0");
         eventually("Pebble", || lab.curl(&root).is_some());
         lab
     }
 
-    fn outside(&self, name: &str) -> Command {
+    pub(super) fn outside(&self, name: &str) -> Command {
         let mut command = self.cluster.stranger.command(name);
         command.current_dir(self.cluster.desk());
         command
@@ -156,7 +166,18 @@ impl Lab {
     }
 }
 
-fn start_internet(cluster: &Cluster) -> [Process; 2] {
+fn pebble_program(cluster: &Cluster, name: &str, words: &str) -> Command {
+    let mut command = cluster.stranger.command(installed("acme/usr/bin").join(name).to_str().unwrap());
+    command.args(words.split(' ')).current_dir(cluster.desk());
+    command
+}
+
+fn start_simple_dns(cluster: &Cluster) -> Process {
+    let words = format!("-dns01={INTERNET}:53 -defaultIPv4= -defaultIPv6= -http01= -https01= -tlsalpn01=");
+    Process::start(pebble_program(cluster, "pebble-challtestsrv", &words).stdout(Stdio::null()))
+}
+
+fn start_pebble(cluster: &Cluster) -> Process {
     let request = format!(
         "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout pebble.key -out pebble.crt -subj /CN=pebble \
          -addext subjectAltName=IP:{INTERNET}"
@@ -167,23 +188,9 @@ fn start_internet(cluster: &Cluster) -> [Process; 2] {
         "httpPort": 80, "tlsPort": 443, "certificateValidityPeriod": 90 * 86_400,
     }});
     fs::write(cluster.desk().join("pebble.json"), settings.to_string()).unwrap();
-    [
-        (
-            "pebble-challtestsrv",
-            format!("-dns01={INTERNET}:53 -defaultIPv4= -defaultIPv6= -http01= -https01= -tlsalpn01="),
-        ),
-        ("pebble", format!("-config=pebble.json -dnsserver={INTERNET}:53")),
-    ]
-    .map(|(name, words)| {
-        let mut command = cluster.stranger.command(installed("acme/usr/bin").join(name).to_str().unwrap());
-        // Each order has to pass a challenge of its own.
-        command.envs([
-            ("PEBBLE_VA_NOSLEEP", "1"),
-            ("PEBBLE_AUTHZREUSE", "0"),
-            ("PEBBLE_WFE_NONCEREJECT", "0"),
-        ]);
-        Process(
-            command.args(words.split(' ')).current_dir(cluster.desk()).stdout(Stdio::null()).spawn().unwrap(),
-        )
-    })
+    let mut command =
+        pebble_program(cluster, "pebble", &format!("-config=pebble.json -dnsserver={INTERNET}:53"));
+    // Each order has to pass a challenge of its own.
+    command.envs([("PEBBLE_VA_NOSLEEP", "1"), ("PEBBLE_AUTHZREUSE", "0"), ("PEBBLE_WFE_NONCEREJECT", "0")]);
+    Process::start(command.stdout(fs::File::create(cluster.desk().join("pebble.log")).unwrap()))
 }

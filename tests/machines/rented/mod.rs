@@ -1,5 +1,6 @@
 //! One rented server with two sites grows to three servers. Clients on the internet judge.
 
+mod dns;
 mod lab;
 mod released;
 mod rules;

@@ -137,6 +137,18 @@ fn backups() {
 }
 
 #[test]
+fn certificates_by_dns() {
+    let mut page = Page::open("guides/wildcard-certificates.md");
+    page.laptop.build_application("example/shop", "1.0.0");
+    page.run_until("curl");
+    // Only a started lego could have contacted the provider, so the order has to work without that program.
+    page.prepare(
+        "ssh 203.0.113.17 'rm /usr/bin/lego.real && /etc/haproxy/acme.sh replace \"*.example.com\"'",
+    );
+    page.finish();
+}
+
+#[test]
 fn alerts() {
     let page = Page::open("operation/alerts.md");
     page.laptop.build_application("example/shop", "1.0.0");

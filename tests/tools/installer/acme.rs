@@ -192,3 +192,123 @@ fn a_fresh_certificate_can_be_replaced() {
         ],
     );
 }
+
+/// Real functions around a lego that prints its arguments and its login, and fails unless they match `$ACCEPTS`.
+const WITH_PROVIDER: &str = r#". ./acme.sh
+DIRECTORY=https://ca.test/dir DOMAINS='*.a.test' WORK=~/work EMAIL=me@a.test SECRETS=~/secrets DNS_PROVIDER=some
+DNS_SETTINGS=(SOME_SEQUENCE_INTERVAL=0)
+ask_haproxy() { :; }
+is_loaded() { true; }
+records() { echo 192.0.2.1; }
+challenge() { printf 'head\ntest.%s' "$(thumbprint)"; }
+echo "DNS_SECRETS+=(SOME_TOKEN='first*token,second&token')" >~/secrets
+mkdir -p ~/fake && PATH=~/fake:$PATH && export ACCEPTS=--dns WORK && : >~/calls
+cat >~/fake/lego <<'END'
+#!/bin/bash
+echo "${*:10} with ${SOME_TOKEN:-no login}" >>~/calls
+echo "GET https://api.test/?key=second%26token: ${SOME_TOKEN#*,} is wrong" >&2
+[[ $* == *" $ACCEPTS "* ]] && mkdir "$WORK/certificates" && file=$WORK/certificates/${11/\*/_} &&
+    openssl req -x509 -newkey ed25519 -nodes -days 90 -subj /CN=a -keyout "$file.key" -out "$file.crt"
+END
+chmod +x ~/fake/lego
+"#;
+
+#[test]
+fn a_dns_provider_gets_its_login_and_no_message_has_it() {
+    check(
+        WITH_PROVIDER,
+        &[
+            (
+                "RESOLVERS=192.0.2.53; issued; cat ~/calls; status; echo ${SOME_TOKEN-unset}",
+                "--domains *.a.test --dns some --dns.resolvers 192.0.2.53 run with first*token,second&token\n*.a.test\tvalid…\nunset",
+            ),
+            (
+                "ACCEPTS=none; issued; status",
+                "*.a.test\tfailed\t-\tGET https://api.test/?*** *** is wrong. The timer…",
+            ),
+            ("SECRETS=~/none-secrets; issued; status", "*.a.test\tfailed\t-\t…secrets cannot be read…"),
+            ("start; prepare; x509 $STORE/_.a.test.pem -ext subjectAltName", "…DNS:*.a.test"),
+            ("records() { :; }; DOMAINS=private.test; issued; status", "private.test\tvalid…"),
+        ],
+    );
+}
+
+#[test]
+fn only_a_public_site_falls_back_to_port_80() {
+    check(
+        &format!("{WITH_PROVIDER}ACCEPTS=--http DOMAINS=a.test PROVABLE_BY_HTTP=a.test\n"),
+        &[
+            ("issued; status; tail -n1 ~/calls", "a.test\tvalid…--http…with no login"),
+            ("PROVABLE_BY_HTTP=b.a.test; issued; status", "a.test\tfailed…"),
+            ("records() { :; }; issued; status", "a.test\tfailed…"),
+        ],
+    );
+}
+
+#[test]
+fn no_two_orders_write_one_record_at_once() {
+    let setup = r#"DNS_PROVIDER=some
+        turns() { date() { echo "$time"; }; for time in 0 599 600 1799 1800 2399 2400 3600 5400; do has_turn && echo $time; done | xargs; }
+        sleep() { echo "waits $1"; }"#;
+    check(
+        setup,
+        &[
+            ("PROXIES=3 POSITION=0 turns", "0 599 5400"),
+            ("PROXIES=3 POSITION=1 turns", "1800 2399"),
+            ("turns | wc -w", "9"),
+            ("DNS_PROVIDER= PROXIES=3 turns | wc -w", "9"),
+            (
+                "has_turn() { false; }; start; order_all renew; order_all order",
+                "a.test\tpending…ordering…valid…",
+            ),
+            (
+                "DOMAINS='*.a.test a.test b.test'; start; order_all order | grep -v valid | cut -d' ' -f2,5 | xargs",
+                "a *.a.test 60 a a.test a b.test",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn the_installer_reads_the_providers_from_the_program() {
+    let setup = r#"NEW_ACME=~/acme.sh; mkdir -p ~/fake; PATH=~/fake:$PATH
+        try() {
+            echo "DNS_PROVIDER=$1" >~/acme.conf
+            printf 'providers/dns/%s.NewDNSProvider\n' "${@:2}" >~/fake/lego && chmod +x ~/fake/lego
+            lego_has_provider && echo accepted
+        }"#;
+    Node::new().check(
+        setup,
+        &[
+            ("try desec exec desec", "accepted"),
+            ("try \"'acme-dns'\" exec acmedns", "accepted"),
+            ("try cloudflare exec desec", "…cannot use the DNS provider cloudflare…"),
+            ("try hetzner exec hetzner", "…cannot use the DNS provider hetzner…"),
+            ("try hetzner exec hetzner/internal/hetznerv1", "accepted"),
+            ("try cloudflare wrapper", "accepted"),
+        ],
+    );
+}
+
+#[test]
+fn a_failed_renewal_through_a_provider_is_a_problem_and_a_running_one_is_none() {
+    let setup = r#"ACME=~/acme.sh ACTION=status
+        report_row() { :; }
+        try() {
+            echo "$1" >~/acme.conf
+            echo "[ \$1 = status ] && printf '*.a.test\tvalid\t2027-04-04\t$2\n'" >~/acme.sh
+            PROBLEM_LINES=''; report_acme; printf %s "$PROBLEM_LINES"
+        }"#;
+    Node::new().check(
+        setup,
+        &[
+            (
+                "try DNS_PROVIDER=some refused",
+                "problem\tdomain\t*.a.test\tthe wildcard certificate of a.test could not…",
+            ),
+            ("try DNS_PROVIDER=some 'an order has started, and'", "undecided\tdomain\t*.a.test"),
+            ("try DNS_PROVIDER=some ''", ""),
+            ("try '' refused", ""),
+        ],
+    );
+}

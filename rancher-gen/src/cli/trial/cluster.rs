@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use rancher_gen::deploy::{Options, Secrets, Source};
 use rancher_gen::exit::Exit;
+use rancher_gen::template::built_in_file;
 use rancher_gen::tree::digest;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Node, NodeId};
@@ -199,6 +200,9 @@ impl Trial {
             let Some(container) = self.ready_node(topology, *node, container_of(*node), &image)? else {
                 return Ok(());
             };
+            if topology.acme.as_ref().is_some_and(|acme| acme.dns.is_some()) {
+                replace_lego(&container)?;
+            }
             images::needed_on(topology, *node)
                 .iter()
                 .try_for_each(|name| images::copy(name, &ids[name], &container))
@@ -318,4 +322,11 @@ fn archive_of(files: &BTreeMap<String, String>) -> std::io::Result<Vec<u8>> {
         archive.append_data(&mut header, path, text.as_bytes())?;
     }
     archive.into_inner()
+}
+
+/// Puts a program that starts no DNS provider in the place of a node's lego.
+fn replace_lego(container: &str) -> Result<(), Failure> {
+    const SCRIPT: &str = "{ [ -e /usr/bin/lego.real ] || mv /usr/bin/lego /usr/bin/lego.real; } && install /dev/stdin /usr/bin/lego";
+    docker::exec_with_input(container, &["sh", "-c", SCRIPT], built_in_file("trial/lego").as_bytes())?;
+    Ok(())
 }

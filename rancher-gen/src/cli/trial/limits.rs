@@ -76,6 +76,12 @@ pub(super) fn differences(topology: &Topology, system: &str, random_secrets: &[S
         ),
         "They reach no internet. The trial's own servers answer in place of the certificate authority, the storage and the webhook.".to_owned(),
     ];
+    if let Some(dns) = topology.acme.as_ref().and_then(|acme| acme.dns.as_ref()) {
+        sentences.push(format!(
+            "The DNS provider {} is not started, so its login is not tested. The trial signs these certificates itself.",
+            dns.provider
+        ));
+    }
     if let unreachable @ [_, ..] = &unreachable_servers(topology)[..] {
         sentences.push(format!(
             "These servers are not part of the trial, and cannot be reached: {}.",

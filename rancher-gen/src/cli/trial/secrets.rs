@@ -102,6 +102,12 @@ fn known_forms(topology: &Topology) -> BTreeMap<String, Form> {
         forms.insert(backup.secret("BACKUP_SSH_KEY"), Form::OwnKey);
         forms.insert(backup.secret(Backups::PASSWORD), Form::Own("trial".to_owned()));
     }
+    // No DNS provider starts in a trial, so its real login has no place there.
+    for dns in topology.acme.iter().flat_map(|acme| &acme.dns) {
+        forms.extend(
+            dns.secrets.values().map(|name| (name.to_string(), Form::Own("not-used-in-a-trial".to_owned()))),
+        );
+    }
     if let Some(alerts) = &topology.alerts {
         forms.extend(
             alerts

@@ -17,8 +17,16 @@ pub(super) struct Listeners {
     files: Vec<(u16, String)>,
     /// The directory from which the nodes order certificates.
     acme: Option<String>,
+    dns: Option<DnsProvider>,
     preserving: Vec<String>,
     with_proxy_header: Vec<String>,
+}
+
+/// The provider through which the nodes prove their domains.
+#[derive(Serialize)]
+struct DnsProvider {
+    name: String,
+    secrets: String,
 }
 
 #[derive(Serialize)]
@@ -38,6 +46,10 @@ pub(super) fn of(topology: &Topology, balancer: &LoadBalancer) -> Listeners {
         tls: Vec::new(),
         files: Vec::new(),
         acme: topology.acme.as_ref().filter(|_| has_issued).map(|own| own.directory.value.clone()),
+        dns: topology.acme.as_ref().and_then(|acme| acme.dns.as_ref()).map(|dns| DnsProvider {
+            name: dns.provider.to_string(),
+            secrets: Vec::from_iter(dns.secrets.values().map(ToString::to_string)).join(", "),
+        }),
         preserving: Vec::new(),
         with_proxy_header: Vec::new(),
     };

@@ -23,6 +23,18 @@ struct Settings<'t> {
     has_front: bool,
     /// The second of each period at which this node's timer runs.
     offset: usize,
+    dns: Option<Dns<'t>>,
+}
+
+#[derive(Serialize)]
+struct Dns<'t> {
+    provider: &'t str,
+    /// `NAME=VALUE`.
+    settings: Vec<String>,
+    resolvers: String,
+    provable_by_http: String,
+    /// The node's place among the proxies, from 0.
+    position: usize,
 }
 
 fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
@@ -38,6 +50,13 @@ fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
         proxies: acme.proxies.len(),
         has_front: topology.has_front(node),
         offset: PERIOD * position / acme.proxies.len(),
+        dns: acme.dns.as_ref().map(|dns| Dns {
+            provider: dns.provider.as_str(),
+            settings: dns.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
+            resolvers: Vec::from_iter(dns.resolvers.iter().map(ToString::to_string)).join(" "),
+            provable_by_http: Vec::from_iter(topology.provable_by_http(node)).join(" "),
+            position,
+        }),
     })
 }
 
@@ -59,7 +78,10 @@ fn list(topology: &Topology, path: &str) -> Option<String> {
     })?;
     let heading =
         "# The certificates that acme.sh orders for a listener. Rendered by rancher-gen.\n".to_owned();
-    let lines = listener.issued().iter().map(|own| format!("/etc/haproxy/acme/{0}.pem {0}\n", own.name));
+    let lines = listener.issued().iter().map(|domain| {
+        let name = domain.name.to_string();
+        format!("/etc/haproxy/acme/{}.pem {name}\n", name.replace('*', "_"))
+    });
     Some(std::iter::once(heading).chain(lines).collect())
 }
 

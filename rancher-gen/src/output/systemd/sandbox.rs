@@ -92,6 +92,10 @@ pub(super) fn render_drop_ins(
     if topology.alerts.is_some() {
         units.push(("rancher-gen-alerts", &MANAGEMENT));
     }
+    // Its test of a domain mounts another resolv.conf, which the sandbox of a server forbids.
+    if topology.acme.as_ref().is_some_and(|acme| acme.proxies.contains(&node)) {
+        units.push(("rancher-gen-acme", &MANAGEMENT));
+    }
     if topology.wireguard.is_some() {
         units.push(("rancher-gen-mesh@wireguard", &MANAGEMENT));
     }

@@ -4,12 +4,28 @@ use ipnet::Ipv4Net;
 
 use super::one;
 use crate::document::{
-    AirGap, Alerts, Backup, Backups, BuildSecret, Certificate, DataDisk, DatabasePassword, Environment,
-    Kubernetes, ListenerRule, Overlay, Rancher, Rancher1, Registry, SitePassword, Starter, Tunnel,
+    AcmeDns, AirGap, Alerts, Backup, Backups, BuildSecret, Certificate, DataDisk, DatabasePassword,
+    Environment, Kubernetes, ListenerRule, Overlay, Rancher, Rancher1, Registry, SitePassword, Starter,
+    Tunnel,
 };
 use crate::scalar::{
     ChartVersion, DnsName, KubernetesVersion, ListenerPort, Name, Repository, Schedule, Text,
 };
+
+constructor! {
+    /// Creates a DNS provider for certificates. Put its login into `environment`.
+    ///
+    /// ```
+    /// use rancher_topology::document::{AcmeDns, Environment};
+    ///
+    /// let mut dns = AcmeDns::new("desec".parse()?);
+    /// dns.environment.insert("DESEC_TOKEN".parse()?, Environment::secret("DNS_TOKEN".parse()?).into());
+    /// assert!(dns.resolvers.is_empty());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    AcmeDns(provider: Name) {provider: provider.into()}
+    environment resolvers
+}
 
 constructor! {
     /// Creates alerts for a webhook whose URL is a secret.

@@ -20,6 +20,7 @@ security-groups:
     };
 }
 
+mod acme_dns_provider;
 mod acme_rate_limit;
 mod client_is_proxy;
 mod domain_port;
@@ -92,6 +93,7 @@ pub const FAMILY: Family = Family {
         &load_balancer_one_zone::LINT,
         &load_balancer_key::LINT,
         &acme_rate_limit::LINT,
+        &acme_dns_provider::LINT,
     ],
 };
 

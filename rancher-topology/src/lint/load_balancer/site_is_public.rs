@@ -150,7 +150,7 @@ fn entry_for_balancer(
         .why(format!("`{}` is internet-facing, so its ports allow every address", balancer.name))
         .help(format!(
             "{}. If it is meant to be public, remove this entry",
-            restriction(balancer, endpoint, flow, has_sites)
+            restriction(cx.topology, balancer, endpoint, flow, has_sites)
         ));
     Some(finding)
 }
@@ -175,7 +175,13 @@ fn is_declared_public(cx: &Context<'_>, flow: &Flow) -> bool {
 }
 
 /// Returns the advice that leaves a load balancer to an endpoint.
-fn restriction(balancer: &LoadBalancer, endpoint: &External, flow: &Flow, has_sites: bool) -> String {
+fn restriction(
+    topology: &Topology,
+    balancer: &LoadBalancer,
+    endpoint: &External,
+    flow: &Flow,
+    has_sites: bool,
+) -> String {
     let (name, client) = (&balancer.name, &endpoint.name);
     let for_sites = format!("for a private site, write `clients: {client}` beside its `domain`");
     let Some(haproxy) = &balancer.haproxy else {
@@ -192,13 +198,14 @@ fn restriction(balancer: &LoadBalancer, endpoint: &External, flow: &Flow, has_si
     // Behind a trusted proxy, `clients` judges the visitors' addresses, and would refuse them all.
     let is_proxy = endpoint.addresses.iter().any(is_trusted);
     // The certificate authority has to reach the listeners, which an internal load balancer allows only through a proxy.
-    let orders_certificates = balancer.listeners.iter().any(|listener| !listener.issued().is_empty());
+    let needs_http_challenges = topology.acme.as_ref().is_some_and(|acme| acme.dns.is_none())
+        && balancer.listeners.iter().any(|listener| !listener.issued().is_empty());
     let behind = format!("`load-balancers: {{{name}: {{behind: {client}}}}}`");
     if is_proxy {
         format!("write {behind} in place of `trusted-proxies`")
     } else if has_sites {
         format!("{for_sites}. If `{client}` is a CDN or another proxy in front, write {behind}")
-    } else if orders_certificates {
+    } else if needs_http_challenges {
         format!("forward only in `rules`, and write `clients: {client}` in each rule")
     } else {
         format!("write {internal}, which allows only the declared clients")

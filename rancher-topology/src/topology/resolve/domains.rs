@@ -51,11 +51,12 @@ impl Resolver<'_> {
                     "is a wildcard".to_owned(),
                     "list the names, or write the wildcard in the `host` of a listener's rule",
                 ))
-            } else if name.is_wildcard() && is_issued {
+            } else if name.is_wildcard() && is_issued && !self.may_prove_by_dns() {
                 Some((
-                    "needs your own certificate, because an HTTP challenge cannot prove a wildcard"
+                    "needs a DNS provider or your own certificate, because an HTTP challenge cannot prove a wildcard"
                         .to_owned(),
-                    "put the chain and the key into a secret, and name it in the listener. For the `domain` of a service, write \
+                    "name the provider at the top of the file: `acme: {dns: {provider: CODE, environment: {VARIABLE: {secret: NAME}}}}`. \
+                     Or put the chain and the key into a secret, and name it in the listener. For the `domain` of a service, write \
                      `load-balancers: {sites: {listeners: {listen: 443/https, certificate-secret: NAME}}}`",
                 ))
             } else if name.is_internal() && !is_haproxy {

@@ -11,7 +11,7 @@ use super::process::first;
 use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, Provider, Scheme, Spanned};
-use crate::scalar::{Duration, ListenerProtocol};
+use crate::scalar::Duration;
 use crate::topology::derived::ShortForm;
 use crate::topology::{Haproxy, Known, Listener, LoadBalancerId, NodeId, Topology};
 
@@ -191,10 +191,12 @@ impl Resolver<'_> {
                 );
             }
         }
-        let answers =
-            all.iter().any(|own| (own.listen.port, own.listen.protocol) == (80, ListenerProtocol::Http));
-        if let Some(domain) =
-            all.iter().flat_map(Listener::issued).next().filter(|_| !answers && !self.lost.values)
+        let answers = all.iter().any(Listener::takes_http_challenges);
+        if let Some(domain) = all
+            .iter()
+            .flat_map(Listener::issued)
+            .next()
+            .filter(|_| !answers && !self.lost.values && !self.may_prove_by_dns())
         {
             self.error(
                 Diagnostic::error(
@@ -206,7 +208,7 @@ impl Resolver<'_> {
                 .help(if all.iter().any(|own| own.listen.port == 80) {
                     "write `80/http` for the listener on that port"
                 } else {
-                    "add the listener `{listen: 80/http, redirect: 443/https}`"
+                    "add the listener `{listen: 80/http, redirect: 443/https}`, or name a DNS provider in `dns` under `acme`"
                 }),
             );
         }

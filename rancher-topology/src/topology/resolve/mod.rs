@@ -246,6 +246,7 @@ impl<'d> Resolver<'d> {
         self.rule_settings(&mut topology);
         self.haproxies(&mut topology);
         topology.acme = self.acme(&topology);
+        acme::add_secrets(&mut topology);
         self.kubernetes(&mut topology);
 
         // From here on, no step may add or move a service: the instances and the look-up by name are built once.

@@ -65,6 +65,7 @@ needed() {
     mount_disk
     install_engine
     install_packages
+    lego_has_provider
     restic_is_usable
     fetch_release
     set_selinux_booleans

@@ -1,5 +1,5 @@
 # --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
-# Owns the calls of acme.sh, and the check of lego.
+# Owns the calls of acme.sh, and the checks of lego.
 
 # Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
 lego_is_usable() {
@@ -10,6 +10,21 @@ lego_is_usable() {
     elif ! command -v apt-get >/dev/null 2>&1; then
         die "the certificates need lego, and this system has no package of it. $remedy"
     fi
+}
+
+# `lego dnshelp` also lists the providers that a build lacks, and a started provider contacts its API. So this reads the
+# names of the functions in the program. Every build has `exec`: a file without it is a wrapper, and cannot be judged.
+lego_has_provider() {
+    local provider program package
+    if [ -z "$NEW_ACME" ] || ! program=$(command -v lego); then return 0; fi
+    provider=$(sed -n 's/^DNS_PROVIDER=//p' "${NEW_ACME%.sh}.conf")
+    provider=${provider//\'/}
+    package=${provider//-/}
+    if [ -z "$provider" ] || ! grep -qaF 'providers/dns/exec.' "$program"; then return 0; fi
+    # Older builds know only the API that Hetzner has shut down.
+    if [ "$provider" = hetzner ]; then package=hetzner/internal/hetznerv1; fi
+    grep -qaF "providers/dns/$package.NewDNSProvider" "$program" ||
+        die "$program cannot use the DNS provider $provider. Put the newest lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or change \`provider\` under \`acme\`"
 }
 
 # A reload of HAProxy needs the placeholders of new domains.

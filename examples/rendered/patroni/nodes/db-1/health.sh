@@ -52,7 +52,7 @@ advice() { # ANSWER PATH HOST
         if [ -n "${AS_HTTPS-}" ]; then
             echo 'Let the server trust the header X-Forwarded-Proto of its proxy: SECURE_PROXY_SSL_HEADER in Django, config.assume_ssl in Rails'
         else
-            echo 'No HTTPS listener leads to this service, so exempt the path from the redirect: SECURE_REDIRECT_EXEMPT in Django, config.ssl_options in Rails'
+            echo 'No HTTPS listener forwards to this service, so exempt the path from the redirect: SECURE_REDIRECT_EXEMPT in Django, config.ssl_options in Rails'
         fi
         ;;
     *" with 30"[12378]*)

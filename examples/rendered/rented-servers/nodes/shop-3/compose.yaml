@@ -22,6 +22,7 @@ services:
       options:
         "max-size": "10m"
         "max-file": "3"
+    shm_size: "256m"
     restart: "always"
 volumes:
   "db":

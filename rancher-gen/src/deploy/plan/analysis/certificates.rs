@@ -21,11 +21,16 @@ pub(in crate::deploy) fn note(input: PlanInput<'_>) -> Option<String> {
     } else {
         "the terms that this directory names in `termsOfService`"
     };
+    let proof = acme
+        .dns
+        .as_ref()
+        .map(|dns| format!(", and write TXT records through the DNS provider {}", dns.provider));
     Some(format!(
-        "at the end, the proxies order certificates for {} from {}. \
+        "at the end, the proxies order certificates for {} from {}{}. \
          A name without an earlier order has a self-signed certificate until then. With an order, you accept {terms}",
         listed(&Vec::from_iter(missing)),
-        *acme.directory
+        *acme.directory,
+        proof.unwrap_or_default()
     ))
 }
 

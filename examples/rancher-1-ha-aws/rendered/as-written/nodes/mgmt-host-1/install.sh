@@ -3929,6 +3929,8 @@ has_unconfirmed_logins() { [ -e "$UNCONFIRMED_LOGINS" ]; }
 
 write_unconfirmed_logins() {
     write_file "$UNCONFIRMED_LOGINS" "${ONLY_KEYS[@]}" # never empty
+    # With SELinux, sshd cannot read a file with the label of /run, and would end.
+    if [ -e /sys/fs/selinux/enforce ]; then run chcon -R --reference=/etc/ssh/sshd_config "${UNCONFIRMED_LOGINS%/*}"; fi
     write_file "$SSHD_DROP_IN" "Include ${UNCONFIRMED_LOGINS%/*}/*.conf"
 }
 
@@ -3944,10 +3946,10 @@ forget_unconfirmed_logins() {
 
 # A unit of its own outlasts the connection.
 # shellcheck disable=SC2016 # the inner shell expands it
-schedule_return_of_passwords() { # NAME of the timer; UNIT of sshd
-    local timer=$1 sshd_unit=$2
+schedule_return_of_passwords() { # NAME of the timer; COMMAND... that reloads sshd
+    local timer=$1
     run systemd-run --unit="$timer" --on-active="$WAY_BACK" --timer-property=AccuracySec=1s \
-        /bin/sh -c 'unlink "$0" && systemctl try-reload-or-restart "$1"' "$UNCONFIRMED_LOGINS" "$sshd_unit"
+        /bin/sh -c 'unlink "$0" && exec "$@"' "$UNCONFIRMED_LOGINS" "${@:2}"
 }
 
 # --- the machine that was installed ----------------------------------------------------------------------------------
@@ -5497,40 +5499,48 @@ tell_large_mtu() {
 # --- logins with a password ------------------------------------------------------------------------------------------
 # Owns the questions whether they can be turned off, and who depends on them.
 
-SSHD_CONFIG=/etc/ssh/sshd_config SHADOW=/etc/shadow
+SSHD_CONFIG=/etc/ssh/sshd_config
+SHADOW=/etc/shadow
 
-can_restrict_logins() {
-    [ -n "$ALLOWS_ONLY_KEYS" ] && ! has_confirmed_logins || return 1
-    grep -qsiE '^[[:space:]]*Include[[:space:]]+(/etc/ssh/)?sshd_config\.d/\*\.conf' "$SSHD_CONFIG" || return 1
-    has_unconfirmed_logins || sshd_accepts_passwords
+# A `Match` block overrides both the drop-in and the options of `sshd`.
+sshd_settings_for() { # USER [OPTIONS]
+    sshd -T -C "user=$1,host=localhost,addr=127.0.0.1" "${@:2}" 2>/dev/null
 }
 
-has_authorized_key() { # USER
-    local user=$1 uid home path paths=()
+# A key with a forced command gives no shell. cloud-init writes one for root.
+has_authorized_key() { # USER SETTINGS
+    local user=$1 settings=$2 uid home path paths=()
     IFS=: read -r _ _ uid _ _ home _ < <(getent passwd "$user")
-    read -ra paths < <(sshd -T -C "$(connection_of "$user")" 2>/dev/null | sed -n 's/^authorizedkeysfile //p')
+    read -ra paths < <(sed -n 's/^authorizedkeysfile //p' <<<"$settings")
     for path in ${paths[@]+"${paths[@]}"}; do
         path=${path//%h/"$home"} path=${path//%u/"$user"} path=${path//%U/"$uid"}
         if [[ $path != /* ]]; then path=$home/$path; fi
-        if [ -f "$path" ] && grep -qE '^[^#]*(ssh|ecdsa)-[a-z0-9]' "$path"; then return 0; fi
+        if [ -f "$path" ] && grep -v 'command="' "$path" | grep -E '^[^#]*(ssh|ecdsa)-[a-z0-9]' >/dev/null; then return 0; fi
     done
     return 1
 }
 
-connection_of() { echo "user=$1,host=localhost,addr=127.0.0.1"; } # USER
-
-# A `Match` block overrides both the drop-in and the options of `sshd`.
-depends_on_password() { # USER
-    local user=$1 connection
-    connection=$(connection_of "$user")
-    if [ "$user" = root ] && ! has_line "$(sshd -T -C "$connection" 2>/dev/null)" 'permitrootlogin yes'; then return 1; fi
-    sshd_accepts_passwords -C "$connection" && ! sshd_accepts_passwords -C "$connection" "${ONLY_KEYS[@]/#/-o}" && ! has_authorized_key "$user"
+is_allowed_user() { # USER SETTINGS
+    local user=$1 settings=$2 pattern patterns
+    patterns=$(sed -n 's/^allowusers //p' <<<"$settings")
+    while read -r pattern; do
+        # shellcheck disable=SC2053 # it is a pattern
+        if [[ -z $pattern || $user == ${pattern%@*} ]]; then return 0; fi
+    done <<<"$patterns"
+    return 1
 }
 
-report_logins() {
+depends_on_password() { # USER
+    local user=$1 settings key=''
+    settings=$(sshd_settings_for "$user")
+    if [ "$user" = root ] && ! has_line "$settings" 'permitrootlogin yes'; then return 1; fi
+    if has_authorized_key "$user" "$settings"; then key=publickey; fi
+    is_allowed_user "$user" "$settings" && sshd_admits "$settings" "$key" &&
+        ! sshd_admits "$(sshd_settings_for "$user" "${ONLY_KEYS[@]/#/-o}")" "$key"
+}
+
+report_password_users() {
     local user password unit
-    can_restrict_logins || return 0
-    report restricts-logins true
     while IFS=: read -r user password _; do
         # The deployment proves the login of its own user, whose key can also come from a certificate or a command.
         if [[ -z $password || $password == [\!*]* || $user == "${SUDO_USER:-root}" ]]; then continue; fi
@@ -5540,6 +5550,21 @@ report_logins() {
     for unit in sssd nslcd winbind; do
         if unit_is_active "$unit.service"; then report_text password-users "the users of $unit"; fi
     done
+}
+
+report_logins() {
+    local settings
+    if [ -z "$ALLOWS_ONLY_KEYS" ] || has_confirmed_logins || ! command -v sshd >/dev/null; then return; fi
+    if ! settings=$(sshd -T 2>/dev/null); then
+        say "  note: it is unknown whether sshd accepts passwords. To see why, run there: sshd -T"
+    elif ! has_unconfirmed_logins && ! sshd_admits "$settings"; then
+        return
+    elif grep -qsiE '^[[:space:]]*Include[[:space:]]+(/etc/ssh/)?sshd_config\.d/\*\.conf' "$SSHD_CONFIG"; then
+        report restricts-logins true
+        report_password_users
+    else
+        say "  note: sshd keeps its passwords. To let \`deploy\` turn them off, begin $SSHD_CONFIG with: Include /etc/ssh/sshd_config.d/*.conf"
+    fi
 }
 
 # --- the machine -----------------------------------------------------------------------------------------------------
@@ -5729,12 +5754,15 @@ has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
 
 # Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
 held_security_updates() {
-    local packages
+    local packages package version
     if ! packages=$(print_known_updates); then
         packages=$(waiting_security_updates) || return 1
         note_known_updates "$packages"
     fi
-    grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages" || true
+    while read -r package version; do
+        # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
+        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$ENGINE"[!0-9]* ]]; then echo "$package"; fi
+    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages")
 }
 
 TIMESYNCD=/lib/systemd/systemd-timesyncd
@@ -5756,15 +5784,24 @@ has_stopped_time_service() {
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
-sshd_accepts_passwords() { # [OPTIONS] of sshd
-    local settings
-    settings=$'\n'$(sshd -T "$@" 2>/dev/null)$'\n'
+# Succeeds if a user can log in who has a password, and with `publickey` also a key. Source: sshd_config(5), `AuthenticationMethods`.
+sshd_admits() { # SETTINGS from `sshd -T`; [publickey]
+    local settings=$'\n'$1$'\n' usable=" ${2-} " lists='publickey password keyboard-interactive' list method
+    if [[ $settings == *$'\npasswordauthentication yes\n'* ]]; then usable+='password '; fi
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
-    [[ $settings == *$'\npasswordauthentication yes\n'* ||
-        ($settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes') ]] || return 1
-    # A password as the second factor is no way in.
-    ! [[ $settings =~ $'\nauthenticationmethods publickey'[^\ $'\n']*$'\n' ]]
+    if [[ $settings == *$'\nusepam yes\n'* && $settings =~ $'\n'(kbdinteractive|challengeresponse)'authentication yes' ]]; then
+        usable+='keyboard-interactive '
+    fi
+    if [[ $settings =~ $'\nauthenticationmethods '([^$'\n']*) && ${BASH_REMATCH[1]} != any ]]; then lists=${BASH_REMATCH[1]}; fi
+    for list in $lists; do
+        for method in ${list//,/ }; do [[ $usable == *" ${method%%:*} "* ]] || continue 2; done
+        return 0
+    done
+    return 1
 }
+
+# A password as the second factor is no way in.
+sshd_accepts_passwords() { sshd_admits "$(sshd -T 2>/dev/null)"; }
 
 # Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
 public_port_with_passwords() {
@@ -5784,18 +5821,18 @@ has_unsynchronised_clock() {
     ! systemd-detect-virt -cq 2>/dev/null && [ "$(timeout 5 timedatectl show -p NTPSynchronized 2>/dev/null)" = NTPSynchronized=no ]
 }
 
-# Prints the packages, as far as the lists of apt know them. It downloads nothing.
+# Prints PACKAGE and its new VERSION, as far as the lists of apt know them. It downloads nothing.
 waiting_security_updates() {
     local simulation
     command -v apt-get >/dev/null 2>&1 || return 0
     simulation=$(timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null) || return 1
-    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { print $2 }' <<<"$simulation"
+    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { sub(/^[^(]*\(/, $2 " "); print $1, $2 }' <<<"$simulation"
 }
 
-# Prints a program or a library that an update has replaced since the start of a host process.
-replaced_file_of() { # PROCESS
-    local group process maps=()
-    group=$(property "$(process_setting "$ETC" "$1" unit)" ControlGroup)
+# Prints a program or a library that an update has replaced since the start of a unit.
+replaced_file_of() { # UNIT
+    local unit=$1 group process maps=()
+    group=$(property "$unit" ControlGroup)
     [ -n "$group" ] && [ -r "$CONTROL_GROUPS$group/cgroup.procs" ] || return 1
     while read -r process; do maps+=("$PROCESS_FILES/$process/maps"); done <"$CONTROL_GROUPS$group/cgroup.procs"
     # awk would stop at a process that has ended meanwhile.
@@ -5803,13 +5840,18 @@ replaced_file_of() { # PROCESS
         awk '$2 ~ /x/ && $NF == "(deleted)" && $6 ~ /^\/(usr|lib|lib64|opt|s?bin)\// { print $6; found = 1; exit } END { exit !found }'
 }
 
-runs_replaced_files() {
-    local name
+# Prints NAME and such a file, for each host process and each part of Docker that has one.
+replaced_files() {
+    local name path
     for name in $INSTALLED_PROCESSES; do
-        if replaced_file_of "$name" >/dev/null; then return 0; fi
+        if path=$(replaced_file_of "$(process_setting "$ETC" "$name" unit)"); then echo "$name $path"; fi
     done
-    return 1
+    for name in ${COMPOSE:+docker containerd}; do
+        if path=$(replaced_file_of "$name.service"); then echo "$name $path"; fi
+    done
 }
+
+runs_replaced_files() { [ -n "$(replaced_files)" ]; }
 
 # --- the versions of host processes ---------------------------------------------------------------------------------
 # Owns their report, for the products of which some versions lose data. `rancher-gen deploy` judges them.
@@ -6911,7 +6953,7 @@ check_folder() { # SERVICE FOLDER STATE PATH
         ;;
     replaced/own)
         # The installation records the new folder.
-        if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files count as its data"; fi
+        if [ "$ACTION" = inspect ]; then say "  note: the data of $1 in $place was replaced. From now on, the present files are its data"; fi
         broken_promise data "$name" "the data of $1 in $place was replaced, so it can have started empty. It gets no backup" \
             'Check the data. To keep this folder, and all earlier backups' "$(command_to_install_again)" repairs
         ;;
@@ -7294,13 +7336,25 @@ report_gates() {
 
 # A plan needs the state for the new domains and the new directory.
 report_acme() {
-    local script=$ACME name state expiry problem account
+    local script=$ACME name state expiry problem account title
     if [ "$ACTION" = inspect ]; then script=$NEW_ACME; fi
     if [ ! -e "$script" ]; then return; fi
     if account=$(bash "$script" account); then report_string acme-account "$account"; fi
     while IFS=$TAB read -r name state expiry problem; do
         report_row domains "$name" "$state" "${expiry#-}" "$problem"
-        if [ "$state" != valid ]; then problem domain "$name" "the certificate of $name has the state $state"; fi
+        # An alert cannot contain `*`.
+        title="the certificate of $name"
+        if [[ $name == '*.'* ]]; then title="the wildcard certificate of ${name#??}"; fi
+        if [ "$state" != valid ]; then
+            problem domain "$name" "$title has the state $state"
+        elif [ -z "$problem" ] || ! grep -qs '^DNS_PROVIDER=' "${script%.sh}.conf"; then
+            continue
+        elif [[ $problem == 'an order has started'* ]]; then
+            # An order through a DNS provider can take several rounds of the watcher.
+            undecided domain "$name"
+        else
+            problem domain "$name" "$title could not be renewed, and expires on $expiry"
+        fi
     done < <(bash "$script" status)
 }
 
@@ -7417,7 +7471,7 @@ check_upkeep() {
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
     if port=$(public_port_with_passwords); then
         report_row problems upkeep passwords \
-            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` into /etc/ssh/sshd_config.d/00-keys.conf, and reload sshd"
+            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` as the first lines of /etc/ssh/sshd_config, and reload sshd"
     fi
     if has_unsynchronised_clock; then
         report_row problems upkeep clock "the clock is not synchronised, and certificates and backups depend on it. To see why, run there: timedatectl"
@@ -7425,7 +7479,7 @@ check_upkeep() {
     mapfile -t packages < <(waiting_security_updates)
     if [ "${#packages[@]}" != 0 ]; then
         report_row problems upkeep updates \
-            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]% *}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
 }
@@ -7440,17 +7494,16 @@ check_pending_restart() {
     if ! packages=$(held_security_updates); then
         undecided restart held-updates
     elif [ -n "$packages" ]; then
-        alert_restart held-updates "the security update of ${packages//$'\n'/, } waits, because it restarts a service" \
-            'To install it on one node after another' '--upgrade --if-needed'
+        alert_restart held-updates "security updates wait that would restart services: ${packages//$'\n'/, }" \
+            'To install them on one node after another' '--upgrade --if-needed'
     fi
 }
 
 check_replaced_files() { # FUNCTION that reports one
     local report_function=$1 name path
-    for name in $INSTALLED_PROCESSES; do
-        path=$(replaced_file_of "$name") || continue
+    while read -r name path; do
         "$report_function" "$name" "$name still runs the earlier $path, which an update has replaced" 'To use the new one' --if-needed
-    done
+    done < <(replaced_files)
 }
 
 warn_of_restart() { report_row problems upkeep "$1" "$2. $3: $(operator_command reboot "$4")"; } # NAME PROBLEM PURPOSE OPTIONS
@@ -8535,7 +8588,7 @@ take_over() {
     done
     for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
     if takes_over_now; then
-        say "  note: the old containers stay as the way back: $KEPT_INSTALLER --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
+        say "  note: the old containers stay, so that you can go back: $KEPT_INSTALLER --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
     fi
     for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
 }
@@ -9594,10 +9647,13 @@ needed() {
     check_mounts || mounts_are_checked=''
     kubernetes_can_start
     if lacks_kernel_modules || lacks_packages || { [ -n "$COMPOSE" ] && ! engine_answers; }; then report pull true; fi
+    # With a wrong clock, apt and TLS can refuse the downloads.
+    if [ -z "$DRY" ] && [ -n "${RESULT[pull]-}" ] && has_stopped_time_service; then start_time_service; fi
     install_kernel_modules
     mount_disk
     install_engine
     install_packages
+    lego_has_provider
     restic_is_usable
     fetch_release
     set_selinux_booleans
@@ -9760,9 +9816,16 @@ start_engine() {
 
 # containerd reads its limits at its start, and running containers outlive it. Some units of Docker require it, and would restart too.
 apply_limits_of_containerd() {
-    local drop_in=containerd.service.d/rancher-gen.conf
-    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] || return 0
-    if unit_is_active containerd.service; then run systemctl restart --job-mode=ignore-dependencies containerd.service; fi
+    local drop_in=containerd.service.d/rancher-gen.conf started
+    [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] && unit_is_active containerd.service || return 0
+    if [[ ${PUT[*]-} != *"$drop_in"* ]]; then
+        started=$(date -d "$(property containerd.service ActiveEnterTimestamp)" +%s 2>/dev/null) || started=0
+        newer "$UNITS/$drop_in" "$started" || return 0
+    fi
+    if [ -n "$DRY" ] && is_installed; then
+        say "  note: containerd restarts for its limit of open files. The containers keep running, and get that limit at their next start"
+    fi
+    run systemctl restart --job-mode=ignore-dependencies containerd.service
 }
 
 # --- the firewall ----------------------------------------------------------------------------------------------------
@@ -10002,6 +10065,10 @@ fetch_packages() { # NAMES
         "${APT[@]}" update # never empty
         # An interrupted run leaves packages unconfigured.
         DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a
+        # Only our settings turn it on. Otherwise it would go on without them, and update the databases too.
+        if [[ " $* " == *' unattended-upgrades '* ]]; then
+            debconf-set-selections <<<'unattended-upgrades unattended-upgrades/enable_auto_updates boolean false' || return
+        fi
         # Ubuntu's needrestart would restart other services.
         NEEDRESTART_SUSPEND=yes "${APT[@]}" install --no-install-recommends --no-remove -o Dpkg::Options::=--force-confold "$@" # never empty
     else
@@ -10047,6 +10114,8 @@ install_packages() { # [PACKAGE]: only this one
         die "the packages cannot be installed, and no service was changed. Check their names, and whether this host reaches its package repositories"
     fi
     change systemctl daemon-reload
+    # It keeps its list of time services until it ends, and starts again on demand.
+    if [[ " $names " =~ \ (systemd-timesyncd|chrony)\  ]]; then change systemctl stop systemd-timedated.service; fi
     plan
 }
 
@@ -10281,7 +10350,8 @@ start_automatic_updates() {
     for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
         if unit_is_enabled "$unit" || [ "$UNITS/$unit" -ef /dev/null ]; then continue; fi
         mark_changed
-        run systemctl enable --now "$unit"
+        run systemctl enable "$unit"
+        run systemctl start "$unit"
     done
 }
 
@@ -11318,7 +11388,7 @@ awaits_quorum() { # NAME, with its WHY
 }
 
 # --- certificates of HAProxy by ACME ----------------------------------------------------------------------------------
-# Owns the calls of acme.sh, and the check of lego.
+# Owns the calls of acme.sh, and the checks of lego.
 
 # Debian's build does not know its version. From version 5 on, the options belong to the subcommands.
 lego_is_usable() {
@@ -11329,6 +11399,21 @@ lego_is_usable() {
     elif ! command -v apt-get >/dev/null 2>&1; then
         die "the certificates need lego, and this system has no package of it. $remedy"
     fi
+}
+
+# `lego dnshelp` also lists the providers that a build lacks, and a started provider contacts its API. So this reads the
+# names of the functions in the program. Every build has `exec`: a file without it is a wrapper, and cannot be judged.
+lego_has_provider() {
+    local provider program package
+    if [ -z "$NEW_ACME" ] || ! program=$(command -v lego); then return 0; fi
+    provider=$(sed -n 's/^DNS_PROVIDER=//p' "${NEW_ACME%.sh}.conf")
+    provider=${provider//\'/}
+    package=${provider//-/}
+    if [ -z "$provider" ] || ! grep -qaF 'providers/dns/exec.' "$program"; then return 0; fi
+    # Older builds know only the API that Hetzner has shut down.
+    if [ "$provider" = hetzner ]; then package=hetzner/internal/hetznerv1; fi
+    grep -qaF "providers/dns/$package.NewDNSProvider" "$program" ||
+        die "$program cannot use the DNS provider $provider. Put the newest lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or change \`provider\` under \`acme\`"
 }
 
 # A reload of HAProxy needs the placeholders of new domains.
@@ -12466,11 +12551,17 @@ run_now() { # JOB
 
 LOGINS_TIMER=rancher-gen-logins
 
-# Debian names it ssh, and has sshd as an alias only while that is enabled.
-sshd_unit() { if [ "$(property ssh.service LoadState)" = loaded ]; then echo ssh.service; else echo sshd.service; fi; }
+# Sets RELOAD_OF_SSHD to a command. It also starts an sshd that has ended, unless a socket does that.
+find_reload_of_sshd() {
+    local unit=sshd.service verb=try-reload-or-restart
+    # Debian has sshd only as an alias, and only while the unit is enabled.
+    if [ "$(property ssh.service LoadState)" = loaded ]; then unit=ssh.service; fi
+    if unit_is_enabled "$unit"; then verb=reload-or-restart; fi
+    RELOAD_OF_SSHD=(systemctl "$verb" "$unit")
+}
 
 reload_sshd() {
-    run systemctl try-reload-or-restart "$(sshd_unit)"
+    run "${RELOAD_OF_SSHD[@]}" # never empty
     # The signal returns at once. sshd then starts anew, and refuses connections for a moment.
     sleep 2
 }
@@ -12482,7 +12573,7 @@ stop_return_of_passwords() {
 
 restrict_logins() {
     stop_return_of_passwords
-    schedule_return_of_passwords "$LOGINS_TIMER" "$(sshd_unit)"
+    schedule_return_of_passwords "$LOGINS_TIMER" "${RELOAD_OF_SSHD[@]}" # never empty
     write_unconfirmed_logins
     # sshd would end at a reload with wrong settings.
     run sshd -t
@@ -12508,6 +12599,7 @@ logins_action() { # WORK
     local work=$1
     if ! live || [ -n "$DRY" ]; then die "--logins is for the running host, without --root and --dry-run"; fi
     right_host
+    find_reload_of_sshd
     case $work in
     restrict) restrict_logins ;;
     confirm) confirm_logins ;;

@@ -45,7 +45,7 @@ remember_gateway() {
     if [ "host-gateway ${address%/*}" != "$(cat "$GATEWAY" 2>/dev/null)" ]; then echo "host-gateway ${address%/*}" >"$GATEWAY"; fi
 }
 
-# Prints FILE and a line of its text, for each file that has to change. A running container needs the names of its own version.
+# Prints FILE and a line of its text, for each file that has to change. A running container needs the names of the version that it runs.
 # So an address changes only with the containers, and a name goes only after them.
 changed_lines() { # add|update|prune
     cat "$SITES" "$GATEWAY" 2>/dev/null | awk -v mode="$1" -v table="$TABLE" -v folder="$HOSTS" '
@@ -102,7 +102,7 @@ write_hosts() { # add|update|prune
 follow_sites() {
     local containers addresses
     mapfile -t containers < <(awk '$1 == "host" && sub("@.*", "", $3) && $3 != "host-gateway" && !seen[$3]++ { print $3 }' "$TABLE")
-    # A question would start a Docker that somebody has stopped.
+    # A request to its socket would start a stopped Docker.
     if [ "${#containers[@]}" != 0 ] && systemctl -q is-active docker.service; then
         addresses=$(timeout 10 docker inspect --type=container -f '{{.Name}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "${containers[@]}" 2>/dev/null |
             sed -n 's|^/\([^ ]* [0-9.]\+\)$|\1|p') # never empty
@@ -141,7 +141,7 @@ NR == FNR {
 }
 '
 
-# Reads the lines `local ADDRESS`, `add SET ENTRY` of ipset, and those of the record.
+# Reads the lines `local ADDRESS`, `add SET ENTRY` of ipset, and the recorded connections.
 # Prints the undeclared ones like the record, with ENTRY and DESTINATION as further fields.
 # shellcheck disable=SC2016
 JUDGE=$READ_TABLE'

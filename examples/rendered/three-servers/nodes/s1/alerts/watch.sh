@@ -751,7 +751,7 @@ round() {
 tell_acceptance() {
     echo 'the webhook has accepted a test message'
     if [ "$STATUS" = 202 ]; then
-        echo 'not verified: it has only queued the message, as Teams does also if its workflow fails. Look for it in the chat'
+        echo 'not verified: it has only queued the message, as Teams does even if its workflow fails. Look for it in the chat'
     else
         echo 'not verified: that the message appears in the right chat, and notifies somebody. Look for it there'
     fi
