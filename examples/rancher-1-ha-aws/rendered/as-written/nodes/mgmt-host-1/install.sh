@@ -8365,6 +8365,9 @@ replacement_patience() {
 
 # --- the take-over of containers that ran here before ----------------------------------------------------------------
 # Owns the decision what to stop and to copy, and these changes.
+#
+# A take-over runs before the units are installed, and records each change before making it. Otherwise a reboot could start
+# old and new containers on the same data.
 
 # The ids of the containers to stop, oldest first; and ID, TARGET, SOURCE FOLDER and VOLUME for each copy.
 TO_STOP=() TO_COPY=()
@@ -10666,6 +10669,9 @@ Then run the same command again"
 
 # --- jobs, and the services that wait for them -----------------------------------------------------------------------
 # Owns their installation and their runs.
+#
+# A job has its own files, secrets and unit, so it can be installed and run before anything else changes.
+# Its container belongs to no stack, and its name differs from the service's.
 
 # Set while a node is installed only as far as a job needs it, and while only the files of one job are installed.
 BEFORE_JOBS='' ONLY_JOB=''
@@ -11186,6 +11192,8 @@ check_locales() { # SERVICE
 
 # --- changes of the members of a host process ------------------------------------------------------------------------
 # Owns the switch before a planned stop, and the steps of a member that joins or leaves.
+#
+# The node switches over right before it stops a member, because the leader can have changed since the plan was made.
 
 # etcd refuses a change for some seconds after the last one, and a promotion until the learner has caught up.
 poll_member_script() { # PROCESS SCRIPT [MEMBER ADDRESS]: sets `told` of the caller
@@ -11555,6 +11563,8 @@ poll_targets() { # TARGETS SECONDS
 
 # --- gates: the restrictions of another version, which HAProxy applies until a deployment has ended ------------------
 # Owns their lines in haproxy.cfg. `rancher-gen deploy` writes the lines.
+#
+# Gates are stored on disk and survive installations, so a failed deployment opens nothing.
 
 # Prints a configuration with these gates alone. The answers for the certificate authority come before the forwarded headers.
 with_gates() { # CONFIGURATION ROWS
@@ -11983,6 +11993,9 @@ leave_former_second_ports() {
 # Compose keeps a container whose labels have its project, its service and the hash of its definition. But it never creates
 # a second one with these labels, and Docker cannot change them. So Compose creates a draft that never starts, and the
 # stand-in is a copy of that draft with the right labels.
+#
+# The copy has the hash of the real definition, whose port is a variable. It has no restart policy until it takes over,
+# so a reboot never starts a version that has failed.
 
 # Only the containers of compose.yaml can start first.
 REGULAR_PROJECT=rancher-gen-person
