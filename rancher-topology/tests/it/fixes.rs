@@ -28,6 +28,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
     (
         "the user decides how the cluster is built, and where its copies are",
         &[
+            "acme-dns-provider",
             "acme-rate-limit",
             "aws-backup-without-restic",
             "backup-cannot-log-in",

@@ -114,7 +114,7 @@ fn a_wrong_login_leaves_only_the_public_site(lab: &Lab) {
         "--secrets wrong.env",
         "shop-1 has no valid certificate for *.example.com",
     );
-    assert_says(&printed, "rfc2136");
+    assert_says(&printed, "DNS update failed");
     assert!(!printed.contains(WRONG_KEY), "{printed}");
     assert_eq!(page(lab, &SERVERS[1], "www.example.net").as_deref(), Some("shop"));
     assert_eq!(page(lab, &SERVERS[1], "any.example.com"), None);
@@ -177,8 +177,9 @@ fn a_failed_renewal_is_an_alert(lab: &Lab) {
         let alerts = fs::read_to_string(cluster.desk().join("alerts")).unwrap_or_default();
         alerts.contains("the wildcard certificate of example.com could not be renewed")
     });
+    assert_says(&cluster.ends_with(0, "status"), "and not renewed yet: Could not obtain certificates");
     let journal = cluster.run("shop-2", "journalctl -u rancher-gen-acme");
-    assert_says(&journal, "rfc2136");
+    assert_says(&journal, "DNS update failed");
     assert!(!journal.contains(WRONG_KEY), "{journal}");
 
     // The record of the failure is from the later time, and would hold up the next renewal.

@@ -48,7 +48,7 @@ pub(super) fn of(topology: &Topology, balancer: &LoadBalancer) -> Listeners {
         acme: topology.acme.as_ref().filter(|_| has_issued).map(|own| own.directory.value.clone()),
         dns: topology.acme.as_ref().and_then(|acme| acme.dns.as_ref()).map(|dns| DnsProvider {
             name: dns.provider.to_string(),
-            secrets: Vec::from_iter(dns.secrets.values().map(ToString::to_string)).join(", "),
+            secrets: dns.secrets.values().map(ToString::to_string).collect::<Vec<_>>().join(", "),
         }),
         preserving: Vec::new(),
         with_proxy_header: Vec::new(),

@@ -53,7 +53,7 @@ fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
         dns: acme.dns.as_ref().map(|dns| Dns {
             provider: dns.provider.as_str(),
             settings: dns.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
-            resolvers: Vec::from_iter(dns.resolvers.iter().map(ToString::to_string)).join(" "),
+            resolvers: dns.resolvers.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
             provable_by_http: Vec::from_iter(topology.provable_by_http(node)).join(" "),
             position,
         }),
