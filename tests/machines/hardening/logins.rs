@@ -19,10 +19,10 @@ const USERS: &str = "set -e
     systemctl reload ssh";
 
 /// With this drop-in, no key works while the passwords are off.
-const BREAK_KEYS: &str = r#"set -e; mkdir /etc/systemd/system/ssh.service.d
+const BREAK_KEYS: &str = r"set -e; mkdir /etc/systemd/system/ssh.service.d
     echo 'if [ -e /run/rancher-gen-logins/sshd.conf ]; then chmod 0 /home/admin/.ssh; else chmod 700 /home/admin/.ssh; fi' >/root/break
     printf '[Service]\nExecReload=/bin/sh /root/break\n' >/etc/systemd/system/ssh.service.d/break.conf
-    systemctl daemon-reload"#;
+    systemctl daemon-reload";
 
 fn logs_in(cluster: &Cluster, user: &str, method: &str) -> bool {
     let script = format!(
