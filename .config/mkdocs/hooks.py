@@ -96,8 +96,11 @@ def for_site(link: str, page: File, config: MkDocsConfig, files: Files) -> str:
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
     config.mdx_configs["toc"]["slugify"] = GitHubAnchors()
     # These pages mention nearly every term, and would hide the page that explains it from the search.
-    if page.file.src_uri.startswith(("ARCHITECTURE.md", "internals/", "lints")):
+    if page.file.src_uri.startswith(("ARCHITECTURE.md", "internals/", "lints", "reference/earlier-releases.md")):
         page.meta["search"] = {"boost": 0.3}
+    # Headings such as `FromModel` and `NodeMesh` match everyday words. A search for a key should still find this page.
+    elif page.file.src_uri == "reference/topology-file.md":
+        page.meta["search"] = {"boost": 0.6}
 
     def adapt(found: re.Match[str]) -> str:
         if found["fence"]:
