@@ -8,7 +8,12 @@ find_reload_of_sshd() {
     local unit=sshd.service verb=try-reload-or-restart
     # Debian has sshd only as an alias, and only while the unit is enabled.
     if [ "$(property ssh.service LoadState)" = loaded ]; then unit=ssh.service; fi
-    if unit_is_enabled "$unit"; then verb=reload-or-restart; fi
+    if unit_is_active "${unit%.*}.socket"; then
+        # At a reload, Debian's sshd cannot take the socket's port again, and ends. Sessions outlive a restart.
+        verb=try-restart
+    elif unit_is_enabled "$unit"; then
+        verb=reload-or-restart
+    fi
     RELOAD_OF_SSHD=(systemctl "$verb" "$unit")
 }
 

@@ -10,6 +10,7 @@ check_timers() {
         if is_paused_for_backup "${path##*/}"; then continue; fi
         timers+=("${path##*/}")
     done
+    if has_automatic_updates; then timers+=(apt-daily-upgrade.timer); fi
     if [ -z "${timers[*]-}" ]; then return; fi
     read_unit_states "${timers[@]}" # never empty
     mapfile -t states <<<"$ANSWER"
@@ -20,6 +21,7 @@ check_timers() {
         rancher-gen-job@backup-*) consequence="${name#*@backup-} gets no backups" ;;
         rancher-gen-job@*) consequence="The job ${name#*@} does not run" ;;
         rancher-gen-guard@*) consequence='A lost firewall does not come back' ;;
+        apt-*) consequence='No security update is installed' ;;
         *acme*) consequence='The certificates are not renewed' ;;
         *) consequence='Its checks do not run' ;;
         esac

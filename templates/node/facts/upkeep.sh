@@ -65,7 +65,7 @@ replaced_files() {
     for name in $INSTALLED_PROCESSES; do
         if path=$(replaced_file_of "$(process_setting "$ETC" "$name" unit)"); then echo "$name $path"; fi
     done
-    for name in ${COMPOSE:+docker containerd}; do
+    for name in ${INSTALLED_CONTAINERS:+docker containerd}; do
         if path=$(replaced_file_of "$name.service"); then echo "$name $path"; fi
     done
 }

@@ -6,6 +6,9 @@ KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
 
+# The watcher's own node.conf lacks it.
+installed_engine() { sed -n 's/^ENGINE=//p' "$KEPT_FOLDER/node.conf" 2>/dev/null; }
+
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 
 is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }

@@ -40,8 +40,14 @@ failed_dependencies() { # UNIT
 }
 
 show_journal() { # UNIT OPTIONS of journalctl
+    local unit=$1 lines
     sync_journal
-    read_journal "$@" 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
+    lines=$(read_journal "$@" 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /')
+    if [ -n "$lines" ]; then echo "$lines" >&2; fi
+    # Only the sandbox of a host process has that directive.
+    if [[ $lines =~ [Rr]ead-only\ file\ system|[Oo]peration\ not\ permitted ]] && grep -qsx ProtectHostname=yes "$UNITS/$unit" "$UNITS/$unit".d/*; then
+        echo "  The sandbox can be the cause. List a folder under \`data\` to make it writable, or write \`privileged: true\` to remove the sandbox" >&2
+    fi
 }
 
 explain_dependencies() { # UNIT

@@ -74,7 +74,7 @@ fn passwords_end_only_after_a_proof_and_with_consent() {
     cluster.on("s1");
     assert_eq!(takes_password(&cluster, "bert"), [true; 2]);
 
-    assert_says(&cluster.deploy(&file, options), "turns off ssh passwords");
+    assert_says(&cluster.deploy(&file, options), "on s1, bert can no longer log in");
     cluster.off("s1");
     cluster.on("s1");
     assert_eq!(takes_password(&cluster, "bert"), [false; 2]);

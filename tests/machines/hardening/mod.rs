@@ -147,4 +147,7 @@ fn a_new_server_has_a_strict_proxy_sandboxes_and_enough_files() {
         "shop.example.com:443{203.0.113.11}",
     ]);
     assert_says(&run(sslyze.current_dir(cluster.desk())), "OK - Compliant");
+
+    let writer = format!("{file}  writer: {{run: [touch, /etc/written]}}\n");
+    cluster.deploy_fails(&writer, "", "The sandbox can be the cause");
 }

@@ -53,6 +53,9 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
         "s1",
         "for timer in apt-daily apt-daily-upgrade; do systemctl is-active $timer.timer || exit; done",
     );
+    cluster.run("s1", "systemctl stop apt-daily-upgrade.timer");
+    assert_says(&cluster.ends_with(1, "status"), "No security update is installed");
+    cluster.deploy(&file, "");
     assert!(cluster.deploy(&file, "").starts_with("nothing to do"));
     cluster.watch(&["s1"], 3);
     assert_eq!(hook.texts(), [""; 0]);

@@ -64,7 +64,7 @@ fn a_process_with_a_replaced_program_needs_a_reboot() {
                 "…db still runs the earlier /usr/bin/postgres…\nreboot",
             ),
             (
-                "INSTALLED_PROCESSES= COMPOSE=docker maps r-xp '/usr/bin/dockerd (deleted)'",
+                "INSTALLED_PROCESSES= INSTALLED_CONTAINERS=web maps r-xp '/usr/bin/dockerd (deleted)'",
                 "…docker still runs the earlier /usr/bin/dockerd…\nreboot",
             ),
             ("maps r-xp /usr/bin/postgres", ""),
@@ -139,7 +139,7 @@ fn an_sshd_that_cannot_be_restricted_is_a_note() {
 
 #[test]
 fn a_held_update_is_an_alert_if_the_advised_command_installs_it() {
-    let setup = r#"ENGINE=26; mkdir -p ${APT_SETTINGS%/*}; printf '    "%s";\n' docker etcd >$APT_SETTINGS
+    let setup = r#"mkdir -p $KEPT_FOLDER ${APT_SETTINGS%/*}; echo ENGINE=26 >$KEPT_FOLDER/node.conf; printf '    "%s";\n' docker etcd >$APT_SETTINGS
         held() { rm -f $KNOWN_UPDATES; UPGRADES="Inst $1 [1] ($2 Debian-Security:13/stable-security [amd64])" held_security_updates; }"#;
     Node::new().check(
         &format!("{SETUP}\n{setup}"),

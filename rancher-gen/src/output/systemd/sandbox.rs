@@ -10,7 +10,7 @@ use crate::output::{RenderError, Rendering};
 use crate::tree::Mode;
 
 /// The capabilities are among Docker's defaults. `ProtectClock` and `PrivateDevices` are left out, because they would hide a
-/// watchdog or a GPU. A forbidden system call fails, and does not kill the process.
+/// watchdog or a GPU. `@clock` would also forbid reading the state of the clock. A forbidden system call fails, and does not kill the process.
 const SERVER: [&str; 15] = [
     "CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID CAP_KILL CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_SETGID CAP_SETUID CAP_SYS_CHROOT",
     "LockPersonality=yes",
@@ -26,7 +26,7 @@ const SERVER: [&str; 15] = [
     "RestrictRealtime=yes",
     "RestrictSUIDSGID=yes",
     "SystemCallErrorNumber=EPERM",
-    "SystemCallFilter=~@clock @cpu-emulation @debug @module @obsolete @raw-io @reboot @swap",
+    "SystemCallFilter=~@cpu-emulation @debug @module @obsolete @raw-io @reboot @swap",
 ];
 
 /// None of these creates a mount namespace, because the guard, the watcher and the backups judge the node's real mounts.

@@ -10,7 +10,15 @@ pub(in crate::deploy::plan) fn restrict(input: PlanInput<'_>, schedule: &mut Sch
     for (node, machine) in input.survey.members().filter(|(_, machine)| machine.pending.restricts_logins) {
         nodes.push(node);
         let users = &machine.pending.password_users;
-        if users.is_empty() || input.options.accepts(Refusal::PasswordUsers) {
+        if users.is_empty() {
+            continue;
+        }
+        if input.options.accepts(Refusal::PasswordUsers) {
+            schedule.plan.warnings.push(format!(
+                "on {}, {} can no longer log in",
+                machine.host.name,
+                listed(users)
+            ));
             continue;
         }
         let reason = format!(

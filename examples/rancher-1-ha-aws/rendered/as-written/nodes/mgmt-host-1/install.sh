@@ -2711,8 +2711,14 @@ failed_dependencies() { # UNIT
 }
 
 show_journal() { # UNIT OPTIONS of journalctl
+    local unit=$1 lines
     sync_journal
-    read_journal "$@" 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /' >&2
+    lines=$(read_journal "$@" 2>&1 | tail -n 20 | without_secrets | sed 's/^/    /')
+    if [ -n "$lines" ]; then echo "$lines" >&2; fi
+    # Only the sandbox of a host process has that directive.
+    if [[ $lines =~ [Rr]ead-only\ file\ system|[Oo]peration\ not\ permitted ]] && grep -qsx ProtectHostname=yes "$UNITS/$unit" "$UNITS/$unit".d/*; then
+        echo "  The sandbox can be the cause. List a folder under \`data\` to make it writable, or write \`privileged: true\` to remove the sandbox" >&2
+    fi
 }
 
 explain_dependencies() { # UNIT
@@ -3433,6 +3439,9 @@ has_container_names() { [ -d "$STATE/hosts" ] && [ -e "$ETC/iptables/traffic.sh"
 KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+
+# The watcher's own node.conf lacks it.
+installed_engine() { sed -n 's/^ENGINE=//p' "$KEPT_FOLDER/node.conf" 2>/dev/null; }
 
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 
@@ -5761,7 +5770,7 @@ held_security_updates() {
     fi
     while read -r package version; do
         # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
-        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$ENGINE"[!0-9]* ]]; then echo "$package"; fi
+        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(installed_engine)"[!0-9]* ]]; then echo "$package"; fi
     done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages")
 }
 
@@ -5846,7 +5855,7 @@ replaced_files() {
     for name in $INSTALLED_PROCESSES; do
         if path=$(replaced_file_of "$(process_setting "$ETC" "$name" unit)"); then echo "$name $path"; fi
     done
-    for name in ${COMPOSE:+docker containerd}; do
+    for name in ${INSTALLED_CONTAINERS:+docker containerd}; do
         if path=$(replaced_file_of "$name.service"); then echo "$name $path"; fi
     done
 }
@@ -7387,6 +7396,7 @@ check_timers() {
         if is_paused_for_backup "${path##*/}"; then continue; fi
         timers+=("${path##*/}")
     done
+    if has_automatic_updates; then timers+=(apt-daily-upgrade.timer); fi
     if [ -z "${timers[*]-}" ]; then return; fi
     read_unit_states "${timers[@]}" # never empty
     mapfile -t states <<<"$ANSWER"
@@ -7397,6 +7407,7 @@ check_timers() {
         rancher-gen-job@backup-*) consequence="${name#*@backup-} gets no backups" ;;
         rancher-gen-job@*) consequence="The job ${name#*@} does not run" ;;
         rancher-gen-guard@*) consequence='A lost firewall does not come back' ;;
+        apt-*) consequence='No security update is installed' ;;
         *acme*) consequence='The certificates are not renewed' ;;
         *) consequence='Its checks do not run' ;;
         esac
@@ -10351,7 +10362,7 @@ start_automatic_updates() {
     wants_automatic_updates || return 0
     # The service delays a shutdown until a running update has ended.
     for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
-        if unit_is_enabled "$unit" || [ "$UNITS/$unit" -ef /dev/null ]; then continue; fi
+        if [ "$UNITS/$unit" -ef /dev/null ] || { unit_is_enabled "$unit" && unit_is_active "$unit"; }; then continue; fi
         mark_changed
         run systemctl enable "$unit"
         run systemctl start "$unit"
@@ -12569,7 +12580,12 @@ find_reload_of_sshd() {
     local unit=sshd.service verb=try-reload-or-restart
     # Debian has sshd only as an alias, and only while the unit is enabled.
     if [ "$(property ssh.service LoadState)" = loaded ]; then unit=ssh.service; fi
-    if unit_is_enabled "$unit"; then verb=reload-or-restart; fi
+    if unit_is_active "${unit%.*}.socket"; then
+        # At a reload, Debian's sshd cannot take the socket's port again, and ends. Sessions outlive a restart.
+        verb=try-restart
+    elif unit_is_enabled "$unit"; then
+        verb=reload-or-restart
+    fi
     RELOAD_OF_SSHD=(systemctl "$verb" "$unit")
 }
 
