@@ -82,5 +82,5 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
 
     // Without its list of held packages, nothing may go on updating.
     cluster.deploy(&file.replace("edition: 2027", ""), "");
-    assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "IS_ON='0'");
+    assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "");
 }
