@@ -38,8 +38,9 @@ fn trial() {
     page.laptop.copy_example("hello");
     page.laptop.build("busybox:1.37", "RUN ln -s /bin/busybox /bin/httpd", &page.laptop.project());
     page.run_until("trial alerts");
+    // A new node waits for three rounds of a minute, and an alert needs three more.
     page.prepare(
-        "for _ in {1..60}; do rancher-gen trial alerts | grep PROBLEM && exit; sleep 5; done; false",
+        "for _ in {1..120}; do rancher-gen trial alerts | grep PROBLEM && exit; sleep 5; done; false",
     );
     page.finish();
 }
