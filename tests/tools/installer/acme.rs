@@ -312,3 +312,34 @@ fn a_failed_renewal_through_a_provider_is_a_problem_and_a_running_one_is_none() 
         ],
     );
 }
+
+#[test]
+fn overlapping_secrets_are_masked_whole() {
+    check(
+        "",
+        &[
+            (
+                "DNS_SECRETS=(USER=shop KEY=shop-Zk39qLm); without_secrets 'refused shop-Zk39qLm'",
+                "refused ***",
+            ),
+            (
+                "DNS_SECRETS=(URL=https://dns.test); without_secrets 'Get https://other.test/u?pw=p%40ss'",
+                "Get ***://other.test/u?***",
+            ),
+            ("without_secrets 'no zone'", "no zone"),
+        ],
+    );
+}
+
+#[test]
+fn a_failing_test_of_port_80_lets_no_certificate_expire() {
+    check(
+        r#"PROVABLE_BY_HTTP=a.test; thumbprint() { :; }; dns_problem() { echo 'another server answers'; }
+        age() { echo "$AGE 0"; }; decide() { if may_try_http "$1"; then echo tries; fi; }"#,
+        &[
+            ("AGE=due decide a.test", ""),
+            ("AGE=overdue decide a.test", "tries"),
+            ("AGE=overdue decide _.a.test", ""),
+        ],
+    );
+}

@@ -295,14 +295,27 @@ prove_by_dns() { # NAME
 
 # A provider's error can quote its request. A value is encoded in the query of a URL, and can be a list of several tokens.
 without_secrets() { # TEXT
-    local text=$1 entry part parts
+    local text entry part parts words=()
+    # The queries come first, because a part of a secret can be the scheme of their URL.
+    text=$(sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$1")
     for entry in "${DNS_SECRETS[@]}"; do
         IFS=$' \t\r\n,:"' read -rd '' -a parts <<<"${entry#*=}"
         for part in "${entry#*=}" "${parts[@]}"; do
-            if [ "${#part}" -ge 4 ]; then text=${text//"$part"/***}; fi
+            if [ "${#part}" -ge 4 ]; then words+=("${#part} $part"); fi
         done
     done
-    sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$text"
+    # The longest comes first, because a user's name can be a part of the password.
+    while IFS= read -rd '' part; do
+        if [ -n "$part" ]; then text=${text//"${part#* }"/***}; fi
+    done < <(printf '%s\0' "${words[@]}" | sort -zrn)
+    echo "$text"
+}
+
+# The authority can have another way to the proxies than this node, so the test must not let a certificate expire.
+may_try_http() { # NAME
+    local name=$1
+    [[ " $PROVABLE_BY_HTTP " == *" $name "* ]] || return 1
+    [[ $(age "$name") =~ ^(overdue|expired) || -z $(dns_problem "$name" "$(thumbprint)") ]]
 }
 
 # The provider need not have the zone of each domain, so a public site keeps the way that works without it.
@@ -310,7 +323,7 @@ run_lego() { # NAME
     local log
     if [ -z "$DNS_PROVIDER" ]; then prove_by_http "$1"; return; fi
     log=$(prove_by_dns "$1") && return
-    if [[ " $PROVABLE_BY_HTTP " == *" $1 "* && -z $(dns_problem "$1" "$(thumbprint)") ]] && prove_by_http "$1" 2>/dev/null; then return; fi
+    if may_try_http "$1" && prove_by_http "$1" 2>/dev/null; then return; fi
     echo "$log"
     return 1
 }
