@@ -4,7 +4,7 @@
 APT_SETTINGS=/etc/apt/apt.conf.d/52rancher-gen
 
 # A masked timer is the administrator's choice.
-allows_automatic_updates() { ! [ "$UNITS/apt-daily-upgrade.timer" -ef /dev/null ]; }
+allows_automatic_updates() { ! unit_is_masked apt-daily-upgrade.timer; }
 
 wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates; }
 

@@ -4,6 +4,11 @@
 # The link answers much faster than systemctl.
 unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
 
+unit_is_masked() { [ "$UNITS/$1" -ef /dev/null ]; } # UNIT
+
+# Prints the seconds since 1970, or 0 if that time cannot be read.
+start_time_of_unit() { date -d "$(property "$1" ActiveEnterTimestamp)" +%s 2>/dev/null || echo 0; } # UNIT
+
 unit_is_busy() { # UNIT
     ask_systemd show -p ActiveState -p Job "$1"
     [[ $ANSWER =~ ActiveState=(active|(de)?activating)|Job=[1-9] ]]

@@ -61,7 +61,7 @@ newer() { # PATH EPOCH: whether the file changed since; rsync and cp keep only t
 change_stack() { # STACK
     local unit=rancher-gen-$1.service since
     if supervises "$unit"; then
-        since=$(date -d "$(property "$unit" ActiveEnterTimestamp)" +%s 2>/dev/null) || since=0
+        since=$(start_time_of_unit "$unit")
         if newer "$(compose_file_of "$unit")" "$since" || newer "$SECRETS_FILE" "$since" || has_rebuilt_container "$1"; then
             control restart "$unit"
         fi

@@ -85,7 +85,7 @@ apply_limits_of_containerd() {
     local drop_in=containerd.service.d/rancher-gen.conf started
     [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] && unit_is_active containerd.service || return 0
     if [[ ${PUT[*]-} != *"$drop_in"* ]]; then
-        started=$(date -d "$(property containerd.service ActiveEnterTimestamp)" +%s 2>/dev/null) || started=0
+        started=$(start_time_of_unit containerd.service)
         newer "$UNITS/$drop_in" "$started" || return 0
     fi
     if [ -n "$DRY" ] && is_installed; then

@@ -6,7 +6,7 @@ start_automatic_updates() {
     wants_automatic_updates || return 0
     # The service delays a shutdown until a running update has ended.
     for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
-        if [ "$UNITS/$unit" -ef /dev/null ] || { unit_is_enabled "$unit" && unit_is_active "$unit"; }; then continue; fi
+        if unit_is_masked "$unit" || { unit_is_enabled "$unit" && unit_is_active "$unit"; }; then continue; fi
         mark_changed
         run systemctl enable "$unit"
         run systemctl start "$unit"

@@ -2675,6 +2675,11 @@ create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
 # The link answers much faster than systemctl.
 unit_is_enabled() { compgen -G "$ROOT$UNITS/*.target.wants/$1" >/dev/null || "${SYSTEMCTL[@]}" -q is-enabled "$1" 2>/dev/null; } # UNIT
 
+unit_is_masked() { [ "$UNITS/$1" -ef /dev/null ]; } # UNIT
+
+# Prints the seconds since 1970, or 0 if that time cannot be read.
+start_time_of_unit() { date -d "$(property "$1" ActiveEnterTimestamp)" +%s 2>/dev/null || echo 0; } # UNIT
+
 unit_is_busy() { # UNIT
     ask_systemd show -p ActiveState -p Job "$1"
     [[ $ANSWER =~ ActiveState=(active|(de)?activating)|Job=[1-9] ]]
@@ -5755,7 +5760,7 @@ visit_sites() { # REQUESTS
 APT_SETTINGS=/etc/apt/apt.conf.d/52rancher-gen
 
 # A masked timer is the administrator's choice.
-allows_automatic_updates() { ! [ "$UNITS/apt-daily-upgrade.timer" -ef /dev/null ]; }
+allows_automatic_updates() { ! unit_is_masked apt-daily-upgrade.timer; }
 
 wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates; }
 
@@ -8030,7 +8035,7 @@ newer() { # PATH EPOCH: whether the file changed since; rsync and cp keep only t
 change_stack() { # STACK
     local unit=rancher-gen-$1.service since
     if supervises "$unit"; then
-        since=$(date -d "$(property "$unit" ActiveEnterTimestamp)" +%s 2>/dev/null) || since=0
+        since=$(start_time_of_unit "$unit")
         if newer "$(compose_file_of "$unit")" "$since" || newer "$SECRETS_FILE" "$since" || has_rebuilt_container "$1"; then
             control restart "$unit"
         fi
@@ -9833,7 +9838,7 @@ apply_limits_of_containerd() {
     local drop_in=containerd.service.d/rancher-gen.conf started
     [[ -e $HERE/systemd/$drop_in && (-n $INTERRUPTED || ${PUT[*]-} == *"$drop_in"*) ]] && unit_is_active containerd.service || return 0
     if [[ ${PUT[*]-} != *"$drop_in"* ]]; then
-        started=$(date -d "$(property containerd.service ActiveEnterTimestamp)" +%s 2>/dev/null) || started=0
+        started=$(start_time_of_unit containerd.service)
         newer "$UNITS/$drop_in" "$started" || return 0
     fi
     if [ -n "$DRY" ] && is_installed; then
@@ -10362,7 +10367,7 @@ start_automatic_updates() {
     wants_automatic_updates || return 0
     # The service delays a shutdown until a running update has ended.
     for unit in apt-daily.timer apt-daily-upgrade.timer unattended-upgrades.service; do
-        if [ "$UNITS/$unit" -ef /dev/null ] || { unit_is_enabled "$unit" && unit_is_active "$unit"; }; then continue; fi
+        if unit_is_masked "$unit" || { unit_is_enabled "$unit" && unit_is_active "$unit"; }; then continue; fi
         mark_changed
         run systemctl enable "$unit"
         run systemctl start "$unit"
