@@ -15,7 +15,7 @@ pub fn installed(name: &str) -> PathBuf {
 }
 
 /// The release whose program the default suites have.
-pub const NEWEST_RELEASE: &str = "0.1.5";
+pub const NEWEST_RELEASE: &str = "0.1.6";
 
 /// Returns the program of a release. A test that needs an older one belongs to a suite that installs `released-older`.
 pub fn released_program(version: &str) -> PathBuf {
