@@ -183,10 +183,11 @@ fn spans_table(status: &Status) -> String {
         rows.push([
             span.database.clone(),
             span.from.clone(),
-            if span.is_open { "now".to_owned() } else { span.to.clone() },
+            span.to.clone(),
+            span.delay_seconds.map_or_else(|| "-".to_owned(), |seconds| format!("{seconds} s")),
         ]);
     }
-    table(["ARCHIVE OF", "RETURNS TO ANY TIME FROM", "TO"], &rows)
+    table(["ARCHIVE OF", "RETURNS TO ANY TIME FROM", "TO", "DELAY"], &rows)
 }
 
 fn reported_row(instance: &InstanceStatus) -> [String; 5] {

@@ -80,7 +80,7 @@ pub enum ArchiveStorage {
 }
 
 impl Archive {
-    /// The seconds after which the leader closes a segment of its log. The rest of a minute is for the upload.
+    /// The seconds after which PostgreSQL closes a segment of its log. The member's monitor usually does that earlier.
     pub const TIMEOUT: u32 = 45;
 
     /// The folder on a member with a file for each secret.

@@ -1,12 +1,17 @@
 """The decisions of the program beside Patroni. tests/tools/member.rs puts its modules on the path."""
 
+import contextlib
+import dataclasses
 import random
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import conversion
+import delay
 import fence
 import monitor
+import recovery
 import spans
 from node import MemberError
 from positions import Member
@@ -132,15 +137,69 @@ def converted(text):
     return b"".join(conversion.convert(text.splitlines(keepends=True)))
 
 
-class Archivist(unittest.TestCase):
-    def test_a_new_leader_closes_its_segment_once_although_the_storage_fails(self):
-        recorder = monitor.Recorder(None)
-        archivist = monitor.Archivist(recorder)
-        with mock.patch("monitor.sql") as sql, mock.patch("subprocess.run", return_value=mock.Mock(returncode=1)), mock.patch("time.sleep"):
-            for timeline, switches in [(None, 0), (2, 1), (2, 1), (None, 1), (4, 2)]:
-                recorder.archived_timeline = timeline
-                archivist.round()
-                self.assertEqual(sql.mock_calls, [mock.call("select pg_switch_wal()")] * switches, timeline)
+class Delay(unittest.TestCase):
+    def test_the_log_is_followed_only_through_segments_with_a_receipt(self):
+        # Timeline 1 ends in the segment `fork`.
+        for known, stored, fork, expected in [
+            ("1:2", "", None, "1:2"),
+            ("1:2", "1:3 1:4 1:6", None, "1:4"),
+            ("1:2", "1:3 2:4 2:5", 4, "2:5"),
+            ("1:2", "2:4 2:5", 4, "1:2"),
+            # The former leader has sent more than its successor has received.
+            ("1:4", "2:5", 4, "1:3"),
+            ("1:4", "2:4 2:5", 4, "2:5"),
+        ]:
+            own = member("s1", 0, 2, {1: fork * spans.SEGMENT_BYTES + 100}) if fork else member("s1", 0)
+            self.assertEqual(delay.last_stored(own, segment(known), set(map(segment, stored.split()))), segment(expected), (known, stored))
+
+    def test_a_time_counts_when_the_storage_has_all_log_before_it(self):
+        # The monitor has closed 1:5 at the time 100, and nothing was written until 120.
+        switch = delay.Switch(1, segment("1:5"), 100, "", complete_until=120, quiet_since=0)
+        earlier = {"archive": "a", "last": segment("1:3"), "end": 70, "complete-until": 71}
+        for name, examined, is_open, stored, expected in [
+            ("a", "1:2", True, "1:4 1:5", (100, 120)),
+            ("a", "1:2", True, "1:4", (70, 71)),
+            ("a", "1:2", True, "1:5", (70, 71)),
+            ("a", "1:5", True, "", (100, 120)),
+            ("a", "1:3", False, "1:4 1:5", (70, 71)),
+            ("b", "1:2", True, "1:4 1:5", (0, 71)),
+        ]:
+            of_archive = {"name": name, "spans": [{"is-open": is_open, "last": segment(examined)}]}
+            progress = delay.next_progress(member("s1", 0), switch, of_archive, earlier, set(map(segment, stored.split())))
+            self.assertEqual((progress["end"], progress["complete-until"]), expected, (name, examined, stored))
+
+    def test_a_write_waits_at_most_half_a_minute_for_its_switch(self):
+        timekeeper = delay.Timekeeper()
+        for second, timeline, snapshot, is_sent, switches in [
+            (0, 1, "1", True, True),
+            (500, 1, "1", True, False),
+            (502, 1, "2", True, False),
+            (530, 1, "2", True, True),
+            (560, 1, "3", False, False),
+            (562, 1, "3", True, True),
+            (564, 2, "3", True, True),
+        ]:
+            leader = dataclasses.replace(member("s1", 0, timeline), leads=True)
+            with (
+                mock.patch("positions.try_to_ask", return_value=leader),
+                mock.patch("delay.sql", side_effect=[[snapshot], ["", snapshot, "segment"]]) as sql,
+                mock.patch("archive.is_sent", return_value=is_sent),
+                mock.patch("delay.publish"),
+                mock.patch("time.monotonic", return_value=second),
+            ):
+                timekeeper.round()
+            self.assertEqual(sql.call_count == 2, switches, second)
+
+
+class Restore(unittest.TestCase):
+    def test_it_goes_on_for_as_long_as_files_arrive(self):
+        for counts, calls, succeeds in [([], 1, True), ([1000, 2000], 3, True), ([0], 1, False), ([1000, 1000], 2, False)]:
+            repository = mock.Mock()
+            repository.call.side_effect = [MemberError("sftp error [4]")] * len(counts) + [""]
+            outcome = contextlib.nullcontext() if succeeds else self.assertRaises(MemberError)
+            with mock.patch("recovery.count_files", side_effect=counts), outcome:
+                recovery.unpack(repository, Path("/nowhere"), [])
+            self.assertEqual(["--delta" in call.args for call in repository.call.mock_calls], [False] + [True] * (calls - 1), counts)
 
 
 class Dumps(unittest.TestCase):

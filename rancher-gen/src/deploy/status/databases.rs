@@ -20,10 +20,12 @@ pub struct RecoverySpan {
     pub database: String,
     /// The first time, as `--at` takes it.
     pub from: String,
-    /// The last time.
+    /// The last time that the storage has confirmed. It stays the same while nothing is written.
     pub to: String,
     /// True if the span still grows.
     pub is_open: bool,
+    /// For the newest span of a database: the seconds of writes that the loss of all servers could cost now.
+    pub delay_seconds: Option<u32>,
 }
 
 pub(super) fn spans(
@@ -32,15 +34,23 @@ pub(super) fn spans(
     machines: &[Machine],
 ) -> Vec<RecoverySpan> {
     let writes = Writes::of(topology, cluster, machines);
-    let reported = writes.leader().into_iter().flat_map(|leader| &leader.state.spans);
-    reported
+    let Some(leader) = writes.leader() else { return Vec::new() };
+    let mut spans: Vec<RecoverySpan> = leader
+        .state
+        .spans
+        .iter()
         .map(|span| RecoverySpan {
             database: cluster.name.to_string(),
             from: PointInTime::from_seconds(span.start).to_string(),
             to: PointInTime::from_seconds(span.end).to_string(),
             is_open: span.is_open,
+            delay_seconds: None,
         })
-        .collect()
+        .collect();
+    if let Some(newest) = spans.last_mut() {
+        newest.delay_seconds = leader.state.archive_delay;
+    }
+    spans
 }
 
 /// The reason why no member leads, and the command for it.

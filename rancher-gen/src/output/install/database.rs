@@ -20,10 +20,11 @@ const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
 const UNITS: &str = "/etc/systemd/system";
 
 /// The files of `templates/postgres/member`.
-const MODULES: [&str; 18] = [
+const MODULES: [&str; 20] = [
     "__main__",
     "archive",
     "conversion",
+    "delay",
     "disk",
     "dumps",
     "fence",
@@ -35,6 +36,7 @@ const MODULES: [&str; 18] = [
     "recovery",
     "report",
     "repository",
+    "room",
     "slots",
     "spans",
     "standalone",
@@ -218,7 +220,6 @@ fn archive(topology: &Topology, cluster: &DatabaseCluster) -> Option<Value> {
         "port": archive.port,
         "path": archive.path,
         "keep-days": topology.backups.as_ref()?.keep.count(),
-        "timeout": Archive::TIMEOUT,
         "secrets": BTreeMap::from(secrets),
     });
     match &archive.storage {

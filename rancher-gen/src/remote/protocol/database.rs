@@ -23,6 +23,8 @@ pub(crate) struct DatabaseState {
     pub(crate) needs_copy: bool,
     /// Only the leader reports them.
     pub(crate) spans: Vec<ArchiveSpan>,
+    /// The seconds of writes that the archive can lack.
+    pub(crate) archive_delay: Option<u32>,
 }
 
 /// The end of the confirmed writes, as the leader records it every few seconds.

@@ -4,7 +4,7 @@ use super::Resolver;
 use super::kubernetes::at;
 use crate::diagnostic::Span;
 use crate::document::{self, ConfigFile, Spanned, TrafficTo};
-use crate::scalar::{FileMode, Name, Repository, Storage};
+use crate::scalar::{FileMode, Name, Os, Repository, Storage};
 use crate::topology::{Archive, ArchiveStorage, ServiceId, Topology};
 
 /// Returns the location of `archive: true`.
@@ -48,7 +48,9 @@ impl Resolver<'_> {
     ) -> Option<Archive> {
         let span = wanted(backup)?;
         let place = match topology.database_with_server(service) {
-            Some(_) => locate(section, repository),
+            Some(_) => {
+                locate(section, repository).and_then(|archive| check_bucket(topology, service, archive))
+            }
             None => Err((
                 "only a database with `placement` has an archive",
                 "remove `archive`, or move the server to `databases`; its `placement` can be a single node",
@@ -58,9 +60,47 @@ impl Resolver<'_> {
     }
 }
 
-/// The archive is inside the folder of the dumps, so a rename and the policy of a bucket cover both. The error is a message and its help.
-fn locate(section: &document::Backups, repository: &str) -> Result<Archive, (&'static str, &'static str)> {
-    const NO_SERVER: (&str, &str) =
+/// A message and its help.
+type Problem = (&'static str, &'static str);
+
+/// The providers whose hosts are `s3.REGION.DOMAIN`.
+const REGIONAL_DOMAINS: [&str; 6] = [
+    "amazonaws.com",
+    "amazonaws.com.cn",
+    "backblazeb2.com",
+    "io.cloud.ovh.net",
+    "scw.cloud",
+    "wasabisys.com",
+];
+
+/// restic asks the server for the region, and pgBackRest does not.
+fn region_of_host(host: &str) -> Option<String> {
+    let host = host.to_ascii_lowercase();
+    let rest =
+        ["s3.dualstack.", "s3-fips.", "s3.", "s3-"].iter().find_map(|prefix| host.strip_prefix(prefix))?;
+    let (region, domain) = rest.split_once('.')?;
+    let is_region = REGIONAL_DOMAINS.contains(&domain) && !["accelerate", "external-1"].contains(&region);
+    is_region.then(|| region.to_owned())
+}
+
+/// pgBackRest allows dots since 2.58, which only Ubuntu 26.04 has. Source: its `src/config/load.c`.
+fn check_bucket(topology: &Topology, service: ServiceId, archive: Archive) -> Result<Archive, Problem> {
+    let has_dot = matches!(&archive.storage, ArchiveStorage::Bucket { name, .. } if name.contains('.'));
+    let mut systems = topology[service].placement.iter().map(|node| topology[topology[*node].pool].os);
+    if has_dot && systems.any(|os| os == Os::Debian13) {
+        return Err((
+            "the pgBackRest of Debian 13 refuses a bucket with a dot in its name",
+            "name a bucket without dots in `to` under `backups`",
+        ));
+    }
+    Ok(archive)
+}
+
+/// The archive is inside the folder of the dumps, so a rename and the policy of a bucket cover both.
+fn locate(section: &document::Backups, repository: &str) -> Result<Archive, Problem> {
+    const NO_REGION: Problem =
+        ("pgBackRest needs the region of the bucket", "add it under `backups`: `region: eu-central-1`");
+    const NO_SERVER: Problem =
         ("an archive needs a bucket or an SFTP server", "change `to` under `backups`, or remove `archive`");
     let region = section.region.as_ref().map(ToString::to_string);
     let folder: Repository = format!("{repository}/archive").parse().or(Err(NO_SERVER))?;
@@ -84,16 +124,30 @@ fn locate(section: &document::Backups, repository: &str) -> Result<Archive, (&'s
             "pgBackRest reaches a bucket only through HTTPS",
             "write `s3:https://HOST/BUCKET` in `to` under `backups`",
         )),
+        (Storage::S3(host, _), None) if host.eq_ignore_ascii_case("s3.amazonaws.com") => Err(NO_REGION),
         (Storage::S3(host, port), region) => {
+            let region = region.or_else(|| region_of_host(host));
             Ok(of_bucket(host.clone(), *port, region.unwrap_or_else(|| "us-east-1".to_owned())))
         }
         (Storage::Aws(_), Some(region)) => {
             let country = if region.starts_with("cn-") { ".cn" } else { "" };
             Ok(of_bucket(format!("s3.{region}.amazonaws.com{country}"), 443, region))
         }
-        (Storage::Aws(_), None) => Err((
-            "pgBackRest needs the region of the bucket",
-            "add it under `backups`: `region: eu-central-1`",
-        )),
+        (Storage::Aws(_), None) => Err(NO_REGION),
+    }
+}
+
+#[test]
+fn the_host_of_a_provider_names_its_region() {
+    for (host, region) in [
+        ("s3.eu-central-1.amazonaws.com", Some("eu-central-1")),
+        ("S3-eu-west-1.AmazonAWS.com", Some("eu-west-1")),
+        ("s3.dualstack.cn-north-1.amazonaws.com.cn", Some("cn-north-1")),
+        ("s3.fr-par.scw.cloud", Some("fr-par")),
+        ("s3.wasabisys.com", None),
+        ("s3-accelerate.amazonaws.com", None),
+        ("s3.backups.example.com", None),
+    ] {
+        assert_eq!(region_of_host(host).as_deref(), region, "{host}");
     }
 }
