@@ -132,3 +132,8 @@ struct CratesGuide;
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/guides/own-lints.md")]
 struct LintsGuide;
+
+/// Compiles and runs the programs in the manual of 0.1.6.
+#[cfg(doctest)]
+#[doc = include_str!("../../tests/released/0.1.6/programs.md")]
+struct ReleasedManual;

@@ -4,7 +4,6 @@
 ///
 /// `use Old::Variant` does not compile through a type alias, and `#[deprecated]` has no effect on a re-export
 /// (rust-lang/rust#30827). So the compiler gets a re-export, and rustdoc gets a deprecated type alias.
-/// `cargo semver-checks` reads rustdoc's output, and treats an alias within one crate as a re-export.
 macro_rules! renamed_enums {
     ($($old:ident => $new:ident),+) => {$(
         #[cfg(not(doc))]

@@ -7,8 +7,11 @@
 #                                    cluster, term, number, node, machine, and `own` or `other`
 #   backup.sh restic SERVICE WORDS   run restic on the service's repository
 #   backup.sh forget SERVICE         accept that backups are gone from the storage
+#   backup.sh read-copy SERVICE      start the database's client in the copy of `restore --beside`; further words go to the client
+#   backup.sh remove-copy SERVICE    remove that copy
 #
 # For install.sh:
+#   backup.sh start-copy SERVICE ID  like `check`, and keep the copy and its server
 #   backup.sh locales SERVICE        print the locales of the installed PostgreSQL
 #   backup.sh receive SERVICE        keep the dump on standard input, as the choice `file`
 #   backup.sh freeze SERVICE         dump the stopped service with its installed image, as the choice `upgrade`
@@ -64,6 +67,8 @@ die() {
 
 . backup/choices.sh
 
+. backup/beside.sh
+
 # A job gets only its own secrets, but a scratch container needs those of the service. install.sh passes all of them.
 # shellcheck source=/dev/null
 installed_secrets() { [ "$HERE" != /etc/rancher-gen ] || { set -a && . "$HERE/secrets.env" && set +a; }; }
@@ -106,7 +111,7 @@ main() { # ACTION SERVICE OPERANDS
     # The data has the format of the installed image.
     if [[ ${1-} == freeze || ${1-} == locales ]]; then HERE=/etc/rancher-gen; fi
     # shellcheck source=/dev/null
-    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load|(start|read|remove)-copy)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
         sed -n 's/^#   //p' "$0" >&2
         exit 2
     fi
@@ -116,6 +121,7 @@ main() { # ACTION SERVICE OPERANDS
     restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
     forget) forget_known && if [ -n "$HAS_ARCHIVE" ]; then on_member forget-vanished; fi ;;
     locales) locales ;;
+    *-copy) cd / && use_names_of_copy && "${1/-/_}" "${@:3}" ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"

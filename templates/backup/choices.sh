@@ -10,6 +10,8 @@ stage() { # CHOICE
         ;;
     file)
         SUBJECT="the file for $SERVICE" size=$(size_of -b "$WORK/file")
+        # A file that is refused for its size must not stay on the disk.
+        { mkdir -p "$WORK/new" && mv "$WORK/file" "$WORK/new/file"; } || die "$WORK cannot be written"
         build_scratch "0 file - $size $((size / 1024)) dump" 90 restore
         ;;
     upgrade)
@@ -35,13 +37,15 @@ stage() { # CHOICE
     echo "$1" >"$WORK/staged"
 }
 
+backup_with_id() { awk -v id="$1" '$2 "" == id "" { print; found = 1 } END { exit !found }'; } # ID
+
 stage_snapshot() { # ID[@ENVIRONMENT]
     local all line id=${1%@*}
     if [ "$id" != "$1" ]; then
         [ -n "${OTHER_STORAGE-}" ] || die "the settings for the storage of ${1#*@} have not arrived"
         WITHOUT_PASSWORDS=yes
     fi
-    { all=$(list_backups) && line=$(awk -v id="$id" '$2 "" == id ""' <<<"$all") && [ -n "$line" ]; } || die "$REPOSITORY lists no backup $id"
+    { all=$(list_backups) && line=$(backup_with_id "$id" <<<"$all"); } || die "$REPOSITORY lists no backup $id"
     build_scratch "$line" 90 restore
     if [ "$id" != "$1" ]; then return; fi
     if is_proof && { [ "$line" = "${all%%$'\n'*}" ] || ! recorded_time proven >/dev/null; }; then record proven "${line%% *}"; fi
@@ -51,15 +55,27 @@ stage_snapshot() { # ID[@ENVIRONMENT]
 }
 
 receive() {
-    local problem
-    gzip -dcf >"$WORK/file" && problem=$(short_of_room 0 "$WORK") && [ -z "$problem" ] && return
+    local problem=''
+    guarded -- decompress_file 3<&0 && problem=$(short_of_room 0 "$WORK") && [ -z "$problem" ] && return
     rm -f "$WORK/file"
     die "the file cannot be stored in $WORK${problem:+: $problem}"
 }
 
+decompress_file() { gzip -dcf <&3 >"$WORK/file"; }
+
+# `restore --fetch` has made comments of the lines that a plain dump must not run. Each has a mark with the id in the first line.
+unmark_file() {
+    local id
+    id=$(head -c 100 "$WORK/scratch/dump" | sed -nE '1s/^-- rancher-gen backup ([0-9a-f]+)\r?$/\1/p')
+    [ -n "$id" ] || return 0
+    sed -i "s/-- $id| //g" "$WORK/scratch/dump" || exit 1
+    find_facts "$WORK/scratch" || die "the file comes from \`restore --fetch\`, and lacks its last lines"
+}
+
 # A file without facts comes from the product's own tools, or is incomplete. The scratch copy then finds out which.
 take_file() {
-    mv "$WORK/file" "$WORK/scratch/dump" && touch "$WORK/scratch/messages" || return
+    mv "$WORK/new/file" "$WORK/scratch/dump" && touch "$WORK/scratch/messages" || return
+    unmark_file
     if find_facts "$WORK/scratch" 2>/dev/null; then
         [ -s "$WORK/scratch/facts" ] || echo "note: the file does not say how much data it has, so nothing is compared"
         return
@@ -114,7 +130,7 @@ freeze() {
         { path=$(real_path_of "${FOLDERS[at]}") && ln -s "$path" "$WORK/scratch/data/$at"; } || exit 1
         kib=$((kib + $(size_of -k "$path")))
     done
-    find "$WORK/scratch" -maxdepth 1 \( -name compose.yaml -o -name prepare.sh \) -exec sed -i "s/\\$SUFFIX//g" {} + || exit 1
+    edit_container_files "s/\\$SUFFIX//g" || exit 1
     { touch "$WORK/scratch/on-real-data" && sync; } || die "$WORK cannot be written"
     create_scratch_container
     start_scratch

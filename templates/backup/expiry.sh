@@ -29,8 +29,8 @@ remove_expired() { # SNAPSHOTS
     [ -z "$ids" ] || when_unlocked with_restic --quiet forget --prune $ids
 }
 
-# SFTP has no code for a full disk.
-is_full() { grep -qiE 'no space left|SSH_FX_FAILURE|quota ?exceeded|storage ?full|insufficient ?storage|cap exceeded' <<<"$1"; } # MESSAGES of restic
+# SFTP has no code for a full disk. `guarded` stops restic before a disk of this node is full.
+is_full() { grep -qiE 'no space left|SSH_FX_FAILURE|quota ?exceeded|storage ?full|insufficient ?storage|cap exceeded|keep room on the disk' <<<"$1"; } # MESSAGES
 
 # The backup that has failed counts as the newest one. Repacking would need room.
 make_room() { # ROW of that backup

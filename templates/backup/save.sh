@@ -133,15 +133,25 @@ store_folders() { # MARK PATHS
     resume_service
 }
 
-# Stores the dump or the folders. It sets `told` of the caller to the messages.
-store() { # MARK PATHS
-    local code=0 options
+store_dump_or_folders() { # MARK PATHS
+    local options
     if [ "$(kind_of_backup)" = dump ]; then
-        (cd "$WORK/new" && when_unlocked snapshot "$1" dump facts folders) 2>"$WORK/messages" || code=$?
+        (cd "$WORK/new" && when_unlocked snapshot "$1" dump facts folders)
     else
         mapfile -t options < <(exclusions "${@:2}")
-        store_folders "$1" ${options[@]+"${options[@]}"} "$WORK/new/folders" "${@:2}" 2>"$WORK/messages" || code=$?
+        store_folders "$1" ${options[@]+"${options[@]}"} "$WORK/new/folders" "${@:2}"
     fi
+}
+
+shares_disk_with_repository() { # PATHS
+    [[ $REPOSITORY == /* ]] && stat -Lc %d "$WORK" "$@" | grep -xF "$(stat -Lc %d "$REPOSITORY")" >/dev/null
+}
+
+# It sets `told` of the caller to the messages.
+store() { # MARK PATHS
+    local code=0 guard=()
+    if shares_disk_with_repository "${@:2}"; then guard=(guarded "$REPOSITORY" --); fi
+    ${guard[@]+"${guard[@]}"} store_dump_or_folders "$@" 2>"$WORK/messages" || code=$?
     told=$(tail -n 10 "$WORK/messages")
     return "$code"
 }
@@ -153,7 +163,9 @@ store_or_make_room() { # ROW of the new backup, MARK PATHS
         resume_service
         echo "$REPOSITORY seems to be full, so the expired backups are removed first"
         if make_room "$1" 2>/dev/null && store "${@:2}"; then return; fi
-        die "$REPOSITORY seems to be full, and no backup was stored. Give it more room, or shorten \`keep\`. restic says: ${told##*$'\n'}"
+        # The part that was stored must not leave a disk of this node at its reserve.
+        if [[ $REPOSITORY == /* ]]; then resume_service && make_room "$1" 2>/dev/null; fi
+        die "$REPOSITORY seems to be full, and no backup was stored. Give it more room, or shorten \`keep\`. The cause: ${told##*$'\n'}"
     fi
     [ "$(kind_of_backup)" = copy ] || die "the dump cannot be stored in $REPOSITORY: $told"
     die "not all files could be stored, so this is no backup: $told"

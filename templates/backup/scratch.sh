@@ -1,7 +1,10 @@
 # --- the scratch copy ---------------------------------------------------------------------------------------------------
 # The weekly check and a restore build the same copy. Each of its folders and volumes is beside the real one.
 
-SUFFIX=.rancher-gen-scratch
+# The start of the container's name, and the end of the folders' names.
+TWIN=rancher-gen-scratch SUFFIX=.rancher-gen-scratch
+# Set for the copy of `restore --beside`, whose server runs on.
+IS_KEPT=''
 # The result of `saved_folders` for the backup that is being restored.
 SAVED=''
 # The data that goes into the copy, in words.
@@ -13,7 +16,7 @@ remove_scratch() {
     local folder
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
-    if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
+    if [ "$METHOD" = dump ]; then docker rm -fv "$TWIN.$SERVICE" >/dev/null 2>&1; fi
     if [ -e "$WORK/scratch/has-server" ]; then SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}") on_server stop-scratch </dev/null >/dev/null 2>&1; fi
     for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
@@ -47,7 +50,7 @@ saved_folders() { # ID, KIB of all folders
     elif [[ $1 == file || $1 == upgrade ]]; then
         printf '%s\t\t%s\n' "${FOLDERS[0]}" "$2"
     elif [ "$(kind_of_backup)" = copy ]; then
-        read_repository dump "$1" "$WORK/new/folders"
+        read_repository dump "$1" "/var/lib/rancher-gen/backups/$SERVICE/new/folders"
     elif [ "${#FOLDERS[@]}" -gt 1 ]; then
         read_repository dump "$1" /folders 2>/dev/null || true
     else
@@ -57,14 +60,17 @@ saved_folders() { # ID, KIB of all folders
 
 saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }' <<<"$SAVED"; } # FOLDER NUMBER
 
-unpack_folders() { # ID
-    local folder source target pattern
+# restic compares each piece with its checksum before it writes it, so only the check takes the time to read the files again.
+# Without a cache, it would ask the storage for each folder, several times. A new one hides no damage.
+unpack_folders() { # ID [`restore`]
+    local folder source target pattern options=(--no-cache=false --cache-dir "$WORK/scratch/cache")
+    [ -n "${2-}$IS_KEPT" ] || options+=(--verify)
     for folder in "${FOLDERS[@]}"; do # never empty
         source=$(saved_column "$folder" 2)
         [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$SAVED" | paste -sd' ')"
         pattern=$(literal_pattern "$source")
         target=$(scratch_of "$folder") && mkdir -m 700 "$target.unpacking" &&
-            read_repository restore "$1" --verify --include "$pattern" --target "$target.unpacking" >/dev/null &&
+            read_repository restore "$1" "${options[@]}" --include "$pattern" --target "$target.unpacking" >/dev/null && # never empty
             rmdir "$target" && mv -T "$target.unpacking$source" "$target" && rm -r "$target.unpacking" || return
     done
 }
@@ -82,6 +88,8 @@ copy_other_mounts() {
     done
 }
 
+edit_container_files() { find "$WORK/scratch" -maxdepth 1 \( -name compose.yaml -o -name prepare.sh \) -exec sed -i "$1" {} +; } # SCRIPT of sed
+
 copy_configuration() {
     local mode owner path target=$WORK/scratch/etc/rancher-gen
     mkdir -p "$target/files" "$target/certificates" && cp "$HERE/backups/$SERVICE"/* "$WORK/scratch" || return
@@ -91,13 +99,14 @@ copy_configuration() {
     while IFS=$'\t' read -r mode owner path; do
         chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
     done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
+    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g" || return
     [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
 }
 
 # shellcheck disable=SC2086
 create_container() (
     name=${SERVICE,,}
-    set -- "$WORK/scratch" --no-start $COMPOSE -p "rancher-gen-scratch_${name//./-}"
+    set -- "$WORK/scratch" --no-start $COMPOSE -p "${TWIN}_${name//./-}"
     installed_secrets
     create_twin "$@"
 )
@@ -132,7 +141,7 @@ stop_scratch() {
 create_scratch_container() {
     local told
     told=$(create_container 2>&1) || die "the scratch copy of $SERVICE cannot be created: $told"
-    CONTAINER=rancher-gen-scratch.$SERVICE SCRATCH=yes
+    CONTAINER=$TWIN.$SERVICE SCRATCH=yes
 }
 
 # Loads the dump into a new server, restarts it, and compares the facts of a second dump with the facts of the first.
@@ -157,18 +166,26 @@ fill_scratch() { # ID, PERCENT of the available memory, [`restore`]
     start_scratch
     compare_with_dump 'To restore it anyway, add: --accept backup-differs'
     if [ -n "$names_logins" ]; then name_new_logins "$before"; fi
-    stop_scratch
-    docker rm -v "$CONTAINER" >/dev/null || return
+    if [ -z "$IS_KEPT" ]; then stop_scratch && docker rm -v "$CONTAINER" >/dev/null || return; fi
     has_memory_limits || echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
 }
 
-# Only the check needs it: a restore loads the dump into the running server, beside the present data.
+# A server must not inherit our locks, nor the pipes whose end install.sh waits for.
+close_descriptors() {
+    local path descriptor
+    for path in /proc/"$BASHPID"/fd/*; do
+        descriptor=${path##*/}
+        if ((descriptor > 2)); then exec {descriptor}>&-; fi
+    done
+}
+
+# Only the check and `--beside` need it: a restore loads the dump into the running server, beside the present data.
 fill_scratch_of_process() {
     local SCRATCH_FOLDER told
     SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}")
     chown "$RUN_AS" "$SCRATCH_FOLDER" && touch "$WORK/scratch/has-server" || return
-    # Without a network, no subscription or foreign table in the dump reaches a real server. The server must not inherit our locks.
-    told=$(echo 1000 >/proc/self/oom_score_adj; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null 4>&- 5>&- 6>&- 7>&-) ||
+    # Without a network, no subscription or foreign table in the dump reaches a real server.
+    told=$(echo 1000 >/proc/self/oom_score_adj; close_descriptors; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null) ||
         die "the scratch copy of $SERVICE cannot start: $told"
     load_dump || return
     rm "$WORK/scratch/dump"
@@ -178,7 +195,7 @@ fill_scratch_of_process() {
 unpack() { # ID PERCENT [`restore`]
     case $1/$(kind_of_backup) in
     undo/*) copy_folders_set_aside; return ;;
-    */copy) unpack_folders "$1"; return ;;
+    */copy) unpack_folders "$1" "${3-}"; return ;;
     file/*) take_file ;;
     upgrade/*) ln "$WORK/final"/{dump,facts} "$WORK/scratch" ;;
     *) read_repository restore "$1" --verify --target "$WORK/scratch" >/dev/null ;;
@@ -206,6 +223,8 @@ add_needs() { # `restore` or nothing
         fi
         needs+=("${kib:-0}" "$place") places+=("$place")
     done
+    # A load can write temporary files into its container.
+    if [ "$METHOD" = dump ] && place=$(docker info -f '{{.DockerRootDir}}' 2>/dev/null) && [ -d "$place" ]; then places+=("$place"); fi
 }
 
 build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore`]
@@ -220,7 +239,7 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     # The backups of a large database must not fail each night for lack of their proof.
-    if [[ -n $problem && $METHOD == in-place && -z ${3-} ]] && can_prove; then
+    if [[ -n $problem && $METHOD == in-place && -z ${3-}$IS_KEPT ]] && can_prove; then
         echo "note: there is no room for a scratch copy, so $SUBJECT is not proven: $problem"
         SCRIPTS['start-scratch']='' problem=$(short_of_room "$((bytes / 1024))" "$WORK")
     fi

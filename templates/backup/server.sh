@@ -6,16 +6,20 @@ SCRATCH=''
 SCRATCH_FOLDER=''
 # The options of the script `restore`.
 LENIENT=${LENIENT-} WITHOUT_PASSWORDS=''
+# Set for an interactive client.
+HAS_TERMINAL=''
 
-on_server() { # SCRIPT
+on_server() { # SCRIPT [ARGUMENTS]
     local script=${SCRIPTS[setup]}$'\n'${SCRIPTS[$1]} options=("LENIENT=$LENIENT" "WITHOUT_PASSWORDS=$WITHOUT_PASSWORDS")
     if [ -z "$CONTAINER" ]; then
-        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
+        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" ${HAS_TERMINAL:+"TERM=${TERM-}"} \
+            SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" sh "${@:2}" # never empty
         return
     fi
     # The arguments can have a password, so they are on no command line.
     ARGUMENTS=$(docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$CONTAINER") \
-        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "${options[0]}" -e "${options[1]}" -e "RANCHER_GEN_BACKUP=$SERVICE" "$CONTAINER" sh -ec "$script"
+        docker exec -i ${HAS_TERMINAL:+-t} -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "${options[0]}" -e "${options[1]}" -e "RANCHER_GEN_BACKUP=$SERVICE" \
+        "$CONTAINER" sh -ec "$script" sh "${@:2}"
 }
 
 # A script outlives its `docker exec`, so a load that was stopped could still replace the data. After SIGINT, a client cancels its query.
@@ -107,7 +111,10 @@ load() {
     if [[ $choice == *@* ]]; then WITHOUT_PASSWORDS=yes; fi
     for folder in "${FOLDERS[@]}"; do paths+=("$(path_of "$folder")"); done # never empty
     before=$(logins)
-    guarded "${paths[@]}" -- load_dump || die "$SERVICE keeps its current data" # never empty
+    if ! guarded "${paths[@]}" -- load_dump; then # never empty
+        discard_load
+        die "$SERVICE keeps its current data"
+    fi
     name_new_logins "$before"
     # No scratch copy has compared this dump. Without the option, any error would have stopped the load.
     if [ "$choice" = upgrade ]; then
@@ -115,6 +122,13 @@ load() {
     elif [ -n "$LENIENT" ]; then
         compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"
     fi
+}
+
+# The half of a load can have taken all room on the disk, up to its reserve.
+discard_load() {
+    [ -n "${SCRIPTS[discard]-}" ] || return 0
+    end_scripts
+    on_server discard </dev/null >/dev/null || echo "backup.sh: the incomplete load still takes room in $SERVICE. The next restore removes it" >&2
 }
 
 # Prints the cause first.

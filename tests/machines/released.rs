@@ -87,8 +87,8 @@ fn a_cluster_of_0_1_4_is_deployed_without_a_restart_and_rolled_back() {
 }
 
 #[test]
-fn a_cluster_of_0_1_5_is_deployed_without_a_restart_and_rolled_back() {
-    take_over_cluster_of("0.1.5");
+fn a_cluster_of_0_1_6_is_deployed_without_a_restart_and_rolled_back() {
+    take_over_cluster_of("0.1.6");
 }
 
 /// Saves the survey of a dry run with a released program, and asserts that today's program plans that action from it.

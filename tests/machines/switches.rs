@@ -285,12 +285,11 @@ fn long_running_sites_of_0_1_4_get_their_second_port_without_a_failed_request() 
     assert_eq!(visitors.finish().answers, ["1", "2"]);
 }
 
-/// The first deployment after an upgrade also replaces the unit that creates the networks.
 #[test]
-fn long_running_sites_of_0_1_5_get_a_release_with_new_units_and_fail_no_request() {
+fn long_running_sites_of_0_1_6_get_a_release_and_fail_no_request() {
     let site = Site::new(System::Debian12, 2, "1 2");
     site.cluster.write(&site.file("1"));
-    run_released(&site.cluster, "0.1.5", "deploy --yes");
+    run_released(&site.cluster, "0.1.6", "deploy --yes");
     let visitors = site.visitors("POST", CLIENTS, &site.addresses);
     let upgrade = || assert_says(&site.cluster.deploy(&site.file("2"), ""), "all services stay available");
     assert_eq!(starts(&site, upgrade), [1, 1]);
@@ -298,7 +297,7 @@ fn long_running_sites_of_0_1_5_get_a_release_with_new_units_and_fail_no_request(
 }
 
 #[test]
-fn long_running_sites_of_0_1_5_finish_an_interrupted_release_and_keep_other_containers() {
+fn long_running_sites_of_0_1_6_finish_an_interrupted_release_and_keep_other_containers() {
     let site = Site::new(System::Debian12, 2, "1 2");
     let cluster = &site.cluster;
     let other = "  other: {image: 'lab/web:1', domain: other.test, https: false, listen: 80, health: /, labels: {team: a}}\n";
@@ -306,7 +305,7 @@ fn long_running_sites_of_0_1_5_finish_an_interrupted_release_and_keep_other_cont
         ["n-1", "n-2"].map(|node| cluster.run(node, "docker inspect -f '{{.Id}} {{.State.StartedAt}}' other"))
     };
     cluster.write(&(site.file("1") + other));
-    run_released(cluster, "0.1.5", "deploy --yes");
+    run_released(cluster, "0.1.6", "deploy --yes");
     let before = other_containers();
 
     // n-1 has the new version then, and on n-2 only the stand-in runs.
@@ -316,7 +315,7 @@ fn long_running_sites_of_0_1_5_finish_an_interrupted_release_and_keep_other_cont
     );
     let visitors = site.visitors("POST", CLIENTS, &site.addresses);
     cluster.write(&(site.file("2") + other));
-    assert!(!released_command(cluster, "0.1.5", "deploy --yes").output().unwrap().status.success());
+    assert!(!released_command(cluster, "0.1.6", "deploy --yes").output().unwrap().status.success());
     assert_says(&cluster.run("n-2", "docker ps"), "stand-in.web");
 
     cluster.deploy(&(site.file("2") + other), "--take-lock");

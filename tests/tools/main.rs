@@ -61,6 +61,7 @@ mod released;
 mod routed;
 mod rule_sets;
 mod schema;
+mod stored;
 mod systemd;
 mod terraform;
 mod terraform_edits;

@@ -47,8 +47,8 @@ const V0_1_1: Release = Release { version: "0.1.1", examples: EXAMPLES.split_at(
 const V0_1_2: Release = Release { version: "0.1.2", examples: EXAMPLES.split_at(9).0 };
 const V0_1_3: Release = Release { version: "0.1.3", examples: EXAMPLES.split_at(10).0 };
 const V0_1_4: Release = Release { version: "0.1.4", examples: EXAMPLES.split_at(12).0 };
-const V0_1_5: Release = Release { version: "0.1.5", examples: &EXAMPLES };
-const RELEASES: [Release; 6] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4, V0_1_5];
+const V0_1_6: Release = Release { version: "0.1.6", examples: &EXAMPLES };
+const RELEASES: [Release; 6] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4, V0_1_6];
 
 /// Statements about a program, one in each line.
 type Facts = BTreeSet<String>;
@@ -202,8 +202,8 @@ fn json_keeps_every_key_of_0_1_4_with_its_type() {
 }
 
 #[test]
-fn json_keeps_every_key_of_0_1_5_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_5);
+fn json_keeps_every_key_of_0_1_6_with_its_type() {
+    assert_json_since_0_1_1(&V0_1_6);
 }
 
 /// Returns the files that decide whether a container is recreated or a job runs again, without their comments.
@@ -222,8 +222,8 @@ fn definitions(tree: &Path) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn files_of_0_1_5_keep_their_host_ports_and_the_definitions_of_their_containers() {
-    assert_keeps_definitions(&V0_1_5);
+fn files_of_0_1_6_keep_their_host_ports_and_the_definitions_of_their_containers() {
+    assert_keeps_definitions(&V0_1_6);
 }
 
 /// `install.sh` restarts or reloads a host process if these digests change.
@@ -231,11 +231,11 @@ fn files_of_0_1_5_keep_their_host_ports_and_the_definitions_of_their_containers(
 /// A database with `placement` reloads for its monitor, and its setup job runs again. `database::released` shows that on machines.
 /// A proxy with `acme.sh` reloads for that script, so its other files are compared instead.
 #[test]
-fn files_of_0_1_5_keep_the_settings_of_their_host_processes() {
+fn files_of_0_1_6_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
-    for file in V0_1_5.files() {
+    for file in V0_1_6.files() {
         let folder = tempfile::tempdir().unwrap();
-        V0_1_5.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
+        V0_1_6.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
         rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
             let search = r"{
@@ -319,7 +319,7 @@ fn the_schemas_of_deploy_rollback_status_history_and_the_drill_keep_their_keys_a
         (V0_1_2, ["deploy", "status"].as_slice()),
         (V0_1_3, &["deploy", "status", "history"]),
         (V0_1_4, &["deploy", "status", "history", "drill"]),
-        (V0_1_5, &["deploy", "status", "history", "drill", "plan"]),
+        (V0_1_6, &["deploy", "status", "history", "drill", "plan"]),
     ] {
         release.assert_keeps("schemas", |program| {
             let mut facts = Facts::new();
@@ -423,7 +423,7 @@ fn the_installer_keeps_its_options() {
     .join(", ");
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("small.yaml"), SMALL).unwrap();
-    V0_1_5.run(folder.path(), &["render", "small.yaml", "--out", "released"]);
+    V0_1_6.run(folder.path(), &["render", "small.yaml", "--out", "released"]);
     assert_eq!(rancher_gen(folder.path(), &["render", "small.yaml", "--out", "now"]).code, Some(0));
     for version in ["released", "now"] {
         // The missing folder stops the installer once it has accepted the option.
@@ -469,8 +469,8 @@ fn json_about_hosts_keeps_every_released_key_with_its_type() {
 }
 
 #[test]
-fn a_tree_of_0_1_5_is_updated_without_force() {
-    assert_trees_are_updated(&V0_1_5);
+fn a_tree_of_0_1_6_is_updated_without_force() {
+    assert_trees_are_updated(&V0_1_6);
 }
 
 fn assert_trees_are_updated(release: &Release) {
@@ -491,12 +491,14 @@ fn assert_trees_are_updated(release: &Release) {
 
 /// The tests that need whole trees of the older programs.
 mod older {
-    use super::{RELEASES, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated};
+    use super::{EXAMPLES, RELEASES, Release, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated};
     use crate::support::tools::NEWEST_RELEASE;
+
+    const V0_1_5: Release = Release { version: "0.1.5", examples: &EXAMPLES };
 
     #[test]
     fn their_trees_are_updated_without_force() {
-        for release in RELEASES.iter().filter(|release| release.version != NEWEST_RELEASE) {
+        for release in RELEASES.iter().filter(|release| release.version != NEWEST_RELEASE).chain([&V0_1_5]) {
             assert_trees_are_updated(release);
         }
     }

@@ -14,10 +14,15 @@ const FILE: &str = "path";
 
 /// Parses a command line. One that names a file keeps its meaning, and its errors.
 pub(super) fn parse(command: &Command, words: &[OsString]) -> Result<ArgMatches, clap::Error> {
-    let as_written = command.clone().try_get_matches_from(words);
-    if !Path::new(DEFAULT).is_file() {
-        return as_written;
+    if Path::new(DEFAULT).is_file() {
+        parse_beside_default(command, words)
+    } else {
+        command.clone().try_get_matches_from(words)
     }
+}
+
+fn parse_beside_default(command: &Command, words: &[OsString]) -> Result<ArgMatches, clap::Error> {
+    let as_written = command.clone().try_get_matches_from(words);
     let Ok(partial) = command.clone().ignore_errors(true).try_get_matches_from(words) else {
         return as_written;
     };
@@ -82,4 +87,20 @@ pub(super) fn in_usage(command: Command, parents: &str) -> Command {
     // A required option comes first, and can take a FILE too.
     let Some((before, after)) = usage.rsplit_once(" <FILE>") else { return command };
     command.override_usage(format!("{} [FILE]{after}", before.trim_start_matches("Usage: ")))
+}
+
+#[test]
+fn each_command_line_in_the_manual_of_0_1_6_is_accepted() {
+    let command = <super::Cli as clap::CommandFactory>::command();
+    let mut refused = Vec::new();
+    for line in include_str!("../../../tests/released/0.1.6/commands.tsv").lines() {
+        let words: Vec<OsString> =
+            ["rancher-gen"].into_iter().chain(line.split('\t')).map(Into::into).collect();
+        if let Err(error) = parse_beside_default(&command, &words)
+            && error.use_stderr()
+        {
+            refused.push(format!("{}: {}", line.replace('\t', " "), error.kind()));
+        }
+    }
+    assert!(refused.is_empty(), "{refused:#?}");
 }

@@ -31,7 +31,7 @@ pub(super) struct Released(BTreeMap<&'static str, Vec<Row>>);
 
 impl Released {
     /// The last digits of the versions, oldest first.
-    pub(super) const RELEASES: [char; 6] = ['0', '1', '2', '3', '4', '5'];
+    pub(super) const RELEASES: [char; 7] = ['0', '1', '2', '3', '4', '5', '6'];
 
     pub(super) fn read() -> Self {
         let mut files = BTreeMap::new();

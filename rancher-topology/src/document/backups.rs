@@ -97,6 +97,9 @@ pub struct ProductBackup {
     /// dump. The script runs in a scratch copy.
     #[serde(default)]
     pub import: String,
+    /// Starts the product's client with the arguments `"$@"`, in the copy of `restore --beside`: `queue shell "$@"`.
+    #[serde(default)]
+    pub client: String,
     /// Prints a text that differs for each newly created server.
     #[serde(default)]
     pub identity: String,
@@ -105,6 +108,9 @@ pub struct ProductBackup {
     /// and keep the earlier data.
     #[serde(default)]
     pub active: String,
+    /// With `active`, this script removes the data that a failed `restore` has loaded so far.
+    #[serde(default)]
+    pub discard: String,
     /// With `active`, this script brings back the data that the last `restore` has kept.
     #[serde(default)]
     pub undo: String,

@@ -761,16 +761,21 @@ postgresql:
       ln -s "$programs/pg_ctl" "$PGHOST/pg_ctl"
       "$programs/initdb" --no-sync --auth peer --encoding UTF8 --locale C.UTF-8 "$PGHOST/data" >/dev/null
       real "select format('%s = %L', name, setting) from pg_settings
-        where name in ('shared_preload_libraries', 'max_locks_per_transaction')" >>"$PGHOST/data/postgresql.conf"
+        where name in ('shared_preload_libraries', 'max_locks_per_transaction', 'max_connections', 'max_prepared_transactions')" >>"$PGHOST/data/postgresql.conf"
       "$programs/pg_ctl" start -s -t 600 -D "$PGHOST/data" -l "$PGHOST/log" -o "-h '' -k '$PGHOST' -F" || { tail "$PGHOST/log" >&2; exit 1; }
     stop-scratch: '"$PGHOST/pg_ctl" stop -s -m immediate -D "$PGHOST/data"'
     identity: sql -c 'select system_identifier from pg_control_system()'
     active: sql -c "select 'active' where not pg_is_in_recovery()"
+    client: PGDATABASE=${POSTGRES_DB:-$PGUSER} psql "$@"
     accounts: roles
     logins: sql -c "select format(E'%s\tALTER ROLE %I PASSWORD %L', rolname, rolname, 'NEW') from pg_roles where rolcanlogin"
     # With several versions installed, Debian would take the newest pg_dump, whose output the server may not load.
     dump: |
       PATH=/usr/lib/postgresql/$(sql -c "select current_setting('server_version_num')::int / 10000")/bin:$PATH
+      printf '%s\n' '\set ON_ERROR_STOP on' "do \$\$ begin if current_setting('application_name') <> 'replace-all-databases' then
+        raise 'this script replaces all databases of the server, so it has not run' using hint =
+          'For a plain dump, use: rancher-gen restore --fetch. To run this script, set PGAPPNAME=replace-all-databases';
+        end if; end \$\$;"
       roles
       chosen="from pg_database where datallowconn and datname !~ '^(template[01]$|restoring-|before-restore-)'"
       names=$(sql -c "select datname $chosen order by 1")
@@ -811,6 +816,7 @@ postgresql:
         { last = $0 } END { exit last != "-- The dump is complete" }' "$1"
     # The statements for the roles that exist fail on purpose. If a COPY cannot begin, psql runs its rows as SQL. So the
     # rows of a missing table go to a temporary one, which needs the commands that \restrict forbids.
+    # A dump locks all tables at once, and a new container lacks the limit that the old one got with ALTER SYSTEM.
     restore: |
       edited() {
         awk -v lenient="$LENIENT" -v without_passwords="$WITHOUT_PASSWORDS" '
@@ -830,11 +836,23 @@ postgresql:
       }
       errors=$(mktemp)
       trap 'grep -v "ERROR:  role .* already exists" "$errors" >&2 || true; rm "$errors"' EXIT
+      export PGAPPNAME=replace-all-databases
       if [ -z "$LENIENT$WITHOUT_PASSWORDS" ]; then sql; else edited | sql; fi >/dev/null 2>"$errors"
       [ -z "$LENIENT" ] || [ -z "$(sql -c "select 1 from pg_database where datname ~ '^restoring-'")" ] ||
         { echo 'ERROR: the dump has ended before its last statements' >&2; exit 1; }
       [ -z "$SCRATCH" ] || printf '%s\n' "select format('alter database %I is_template false', datname), format('drop database %I', datname)
         from pg_database where datname ~ '^before-restore-' \\gexec" | sql
+      [ -z "$SCRATCH" ] || sql -c 'select datname from pg_database where datallowconn' | while IFS= read -r PGDATABASE; do
+        printf '%s\n' "select 'alter system set max_locks_per_transaction = ' || needed
+          from (select 2 * count(*) / current_setting('max_connections')::int as needed from pg_class where relkind in ('r', 'p')) locks,
+            (select max(setting::int) as configured from (select setting from pg_settings where name = 'max_locks_per_transaction'
+              union select setting from pg_file_settings where name = 'max_locks_per_transaction') settings) limits
+          where needed > configured \\gexec" | sql
+      done
+    # A backend goes on with its statement after its client has ended.
+    discard: |
+      printf '%s\n' "select pg_terminate_backend(pid) from pg_stat_activity where datname ~ '^restoring-[0-9]+$';" \
+        "select format('drop database %I', datname) from pg_database where datname ~ '^restoring-[0-9]+$' \\gexec" | sql
     earlier-data: sql -c "select datname from pg_database where datname ~ '^before-restore-'"
     # The first 33 characters of such a name have the time of the restore. The rest can be cut.
     undo: |
@@ -1087,6 +1105,7 @@ mysql:
       }
     # While the image initialises a server, that server has no TCP port.
     ready: sql -e 'select @@skip_networking' | grep -qx 0
+    client: '"$client" -u root --default-character-set=utf8mb4 "$@"'
     accounts: accounts=$(own_accounts); users; grants
     logins: own_accounts | awk '/\047@\047/ { print $0 "\tALTER USER " $0 " IDENTIFIED BY \047NEW\047 ACCOUNT UNLOCK" }'
     dump: |
@@ -1364,14 +1383,15 @@ redis:
         cat "$1"
       }
     ready: cli dbsize | awk '{ print } /^[0-9]+$/ { found = 1 } END { exit !found }'
+    client: cli "$@"
     # For --rdb, Valkey 9 writes an older format, which has no expiring fields. So it saves its own file instead. A hash
     # ends with its last field, so the facts then have only a lower limit for the number of keys.
     dump: |
       file=$(value dir)/rancher-gen-backup.rdb
       trap 'rm -f "$file"' EXIT
       used=$(info memory used_memory)
-      free=$(df -Pk "${file%/*}" | awk 'NR == 2 { print $4 }')
-      [ "$free" -gt "$((used / 1024))" ] || { echo "the dump can need $((used / 1024)) KiB in ${file%/*}, and $free are free" >&2; exit 1; }
+      free=$(df -Pk "${file%/*}" | awk 'NR == 2 { printf "%.0f", $4 - ($2 / 20 > 1048576 ? 1048576 : $2 / 20) }')
+      [ "$free" -gt "$((used / 1024))" ] || { echo "the dump can need $((used / 1024)) KiB in ${file%/*}, and $free are free beyond the reserve" >&2; exit 1; }
       expiring_hashes() { cli info keyspace | tr ,= '\n ' | awk '/^(subexpiry|keys_with_volatile_items) / { sum += $2 } END { print sum + 0 }'; }
       before=$(expiring_hashes)
       case $(info server valkey_version) in
@@ -1547,6 +1567,10 @@ mongodb:
     ready: |
       initialises() { [ -e "${TMPDIR:-/tmp}/docker-entrypoint-temp-mongod.pid" ]; }
       ! initialises && tool mongodump --archive --db admin --collection system.version >/dev/null && ! initialises
+    # The shell has no file for a password, and other users can read command lines.
+    client: |
+      [ "$#" != 0 ] || exec mongosh ${user:+--username "$user" --authenticationDatabase admin}
+      tool "$@"
     accounts: tool mongodump --archive --db admin
     logins: |
       tool mongoexport --quiet --db admin --collection system.users --type csv --noHeaderLine --fields db,user |
@@ -1555,7 +1579,9 @@ mongodb:
     facts: |
       [ "$(tail -c 4 "$1" | od -An -tx1)" = ' ff ff ff ff' ]
       expiring=$(head -c 16M "$1" | tr '\0' '\n' | sed -n '/"expireAfterSeconds"/s/.*"collectionName":"\([^"]*\)".*/.\1 has /p')
-      tr -d '`' <"$2" | sed -nE '/dumping (admin|config)\./d; s/.*done dumping (.*) \((.*)\)$/\1 has \2/p' | { grep -vF "${expiring:-//}" || true; }
+      tr -d '`' <"$2" | sed -nE '/dumping (admin|config)\./d; s/.*done dumping (.*) \((.*)\)$/\1 has \2/p' | { grep -vFf /dev/fd/3 || true; } 3<<END
+      ${expiring:-//}
+      END
     # With --drop, the users of the archive would end the session before the indexes are built. A server keeps the
     # documents that are older than their validator.
     restore: |

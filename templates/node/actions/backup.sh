@@ -12,6 +12,7 @@ backup_action() { # ACTION OPERANDS
     list/2) load_secrets && list_backups "$2" ;;
     search/2) load_secrets && search_backups "$2" ;;
     stage/3) stage_backup "$2" "$3" ;;
+    copy/3) start_copy_of_backup "$2" "$3" ;;
     aside/2) report_aside "$2" ;;
     spans/2) load_secrets && list_spans "$2" ;;
     locales/2) load_secrets && check_locales "$2" ;;

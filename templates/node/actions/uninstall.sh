@@ -32,6 +32,7 @@ uninstall_all() {
     mapfile -t folders < <(listed_folders)
     progress stop-services
     say "$NODE: units"
+    if live; then remove_copies_of_backups; fi
     retire_processes all
     # Targets first: they stop what they started.
     for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done

@@ -32,4 +32,7 @@ check_backups() {
         report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
     done
     for service in $(unfinished_restores); do problem restore "$service" "a restore of $service has not finished"; done
+    for service in $(services_with_copy); do
+        problem database-copy "$service" "a copy of a backup of $service takes room. To remove it, run on $NODE: $(program_of_copy "$service") remove-copy $service"
+    done
 }

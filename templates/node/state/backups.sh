@@ -86,6 +86,11 @@ services_with() { # FILE
     done
 }
 
+# backup.sh keeps the copy of `restore --beside` in the folder `copy`.
+services_with_copy() { services_with copy/backup.sh; }
+
+program_of_copy() { echo "$BACKUPS/$1/copy/backup.sh"; } # SERVICE
+
 chosen_backup() { print_file "$BACKUPS/$1/chosen"; } # SERVICE
 
 # An undo takes the folders of the last restore, also if that has not ended. Any other choice allows a new undo.

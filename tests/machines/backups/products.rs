@@ -5,7 +5,7 @@ use std::fs;
 use super::ENTRYPOINT;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, on_machines};
-use crate::support::tools::{feed, installed};
+use crate::support::tools::{feed, installed, run};
 
 const TOPOLOGY: &str = r#"
 name: products
@@ -59,6 +59,23 @@ fn unusual_data() -> String {
     )
 }
 
+fn read_copy(cluster: &Cluster, arguments: &str) -> String {
+    cluster.ends_with(0, "restore db --yes --beside");
+    let program = "/var/lib/rancher-gen/backups/db/copy/backup.sh";
+    cluster.run("node", &format!("{program} read-copy db {arguments} && {program} remove-copy db"))
+}
+
+fn a_fetched_dump_and_a_copy_leave_the_server_alone(cluster: &Cluster, root: &dyn Fn(&str) -> String) {
+    root("insert into `my shop`.t values ('later', null); create database rescue");
+    assert_says(&cluster.ends_with(0, "restore db --fetch db.sql"), "its database my shop");
+    let dump = fs::read_to_string(cluster.desk().join("db.sql")).unwrap();
+    ask(cluster, "mysql '-pa $b #c' rescue", &dump);
+    assert_eq!(read_copy(cluster, "-N 'my shop' -e 'select count(*) from t'"), "2");
+    assert_eq!(root("select count(*) from rescue.t; select count(*) from `my shop`.t"), "2\n3");
+    cluster.ends_with(0, "restore db --yes --from-file db.sql");
+    assert_eq!(root("select count(*) from `my shop`.t"), "2");
+}
+
 /// `more_data` is unusual data that only this kind of server has.
 fn sql_server(kind: &str, more_data: &str) -> Cluster {
     let cluster = deployed(&format!("{kind}:1"), &MYSQL.replace("KIND", kind));
@@ -70,6 +87,7 @@ fn sql_server(kind: &str, more_data: &str) -> Cluster {
           create table gone (a int); grant select on gone to app@localhost; drop table gone");
     cluster.ends_with(0, SAVE);
     assert_eq!(facts(&cluster), "my shop.t has about 2 rows");
+    a_fetched_dump_and_a_copy_leave_the_server_alone(&cluster, &root);
     root(&(unusual_data() + more_data));
     cluster.ends_with(0, SAVE);
     root(
@@ -133,6 +151,15 @@ fn mongodb_gets_its_documents_back() {
     cluster.ends_with(0, SAVE);
     assert_eq!(facts(&cluster), "shop.orders has 1 document");
     tool("mongoimport --drop", r#"{"_id":2}"#);
+    assert_eq!(read_copy(&cluster, "mongoexport --quiet -d shop -c orders"), r#"{"_id":1}"#);
+    let renaming = "--nsInclude 'OLD.*' --nsFrom 'OLD.*' --nsTo 'NEW.*' --archive";
+    assert_says(&cluster.ends_with(0, "restore db --fetch db.archive"), renaming);
+    let login = "-u root -p 'a $b #c' --authenticationDatabase admin";
+    let load = format!("docker exec -i db mongorestore {login} --bypassDocumentValidation {renaming}");
+    let archive = fs::File::open(cluster.desk().join("db.archive")).unwrap();
+    run(cluster.machines["node"].command(&load.replace("OLD", "shop")).stdin(archive));
+    assert_eq!(ask(&cluster, &format!("mongoexport {login} -d NEW -c orders"), ""), r#"{"_id":1}"#);
+    assert_eq!(tool("mongoexport", ""), r#"{"_id":2}"#);
     cluster.ends_with(0, "restore db --yes");
     assert_eq!(tool("mongoexport", ""), r#"{"_id":1}"#);
 }
@@ -161,6 +188,7 @@ fn redis_with_a_password_in_a_file_gets_its_keys_back_on_a_disk_of_its_own() {
     let log = || cluster.run("node", "cat /var/log/db/log");
     let before = log();
     cluster.ends_with(0, "run check-backup-db");
+    assert_eq!(read_copy(&cluster, "get a"), "1");
     assert_eq!((log(), redis("get a")), (before, "2".to_owned()));
     cluster.ends_with(0, "restore db --yes");
     assert_eq!(redis("get a"), "1");
@@ -212,6 +240,8 @@ fn a_host_process_stops_for_the_copy_of_its_folders() {
     cluster.wait_for("node", "grep ' 0$' /var/lib/rancher-gen/jobs/backup-db/last");
     assert_says(&cluster.run("node", "/etc/rancher-gen/backup.sh restic db ls latest"), "/srv/a/closed");
     cluster.run("node", "systemctl is-active rancher-gen-run@db && echo new >'/srv/b [1]/file'");
+    assert_says(&cluster.ends_with(0, "restore db --yes --beside"), "is in /srv/a.rancher-gen-copy");
+    assert_eq!(cluster.run("node", "cd /srv; cat 'b [1]'{.rancher-gen-copy,}/file"), "old\nnew");
     cluster.ends_with(0, "restore db --yes");
     assert_eq!(
         cluster.run("node", "cd /srv; stat -c '%u %a' 'b [1]'; cat 'b [1]/file' b*.before-restore-*/file"),

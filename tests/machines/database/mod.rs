@@ -10,6 +10,7 @@ mod long_operation;
 mod released;
 mod servers;
 mod shop;
+mod stored;
 
 use std::fs;
 use std::thread::sleep;

@@ -11,14 +11,14 @@ use crate::support::tools::run;
 const RUNNING: &str = "systemctl show -p MainPID patroni etcd docker && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web && \
     cat /sys/class/net/rgen-mesh/ifindex && wg show rgen-mesh public-key";
 
-/// The line of the example that 0.1.5 does not know.
+/// The line of the example that a cluster from before the container firewall lacks.
 const FIREWALL: &str = "container-firewall: enforce\n";
 
 #[test]
-fn three_servers_of_0_1_5_report_and_then_enforce_without_a_lost_order() {
+fn three_servers_of_0_1_6_report_and_then_enforce_without_a_lost_order() {
     let mut shop = Shop::new();
     shop.edit(FIREWALL, "");
-    run_released(&shop.cluster, "0.1.5", &format!("deploy --yes {SECRETS}"));
+    run_released(&shop.cluster, "0.1.6", &format!("deploy --yes {SECRETS}"));
     shop.open();
 
     shop.edit("mesh:", "container-firewall: report\nmesh:");
@@ -40,10 +40,10 @@ fn three_servers_of_0_1_5_report_and_then_enforce_without_a_lost_order() {
 }
 
 #[test]
-fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
+fn three_servers_of_0_1_6_keep_their_mesh_leader_orders_and_backups() {
     let mut shop = Shop::new();
     shop.edit(FIREWALL, "");
-    let released = |shop: &Shop, words: &str| run_released(&shop.cluster, "0.1.5", words);
+    let released = |shop: &Shop, words: &str| run_released(&shop.cluster, "0.1.6", words);
     let running = |shop: &Shop| -> Vec<String> {
         shop.servers.keys().map(|server| shop.cluster.run(server, RUNNING)).collect()
     };
@@ -52,7 +52,7 @@ fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
     let roles = shop.assert_whole();
     shop.customer.leave_all();
     released(&shop, "run backup-db");
-    assert_replays(&shop.cluster, "0.1.5", "restart-database", "restart db", "restart");
+    assert_replays(&shop.cluster, "0.1.6", "restart-database", "restart db", "restart");
     let (before, status) = (running(&shop), released(&shop, "status --format json"));
 
     assert_says(&shop.deploy(""), "all services stay available");
@@ -77,10 +77,10 @@ fn three_servers_of_0_1_5_keep_their_mesh_leader_orders_and_backups() {
 }
 
 #[test]
-fn three_servers_of_0_1_5_take_the_edition_without_a_lost_order() {
+fn three_servers_of_0_1_6_take_the_edition_without_a_lost_order() {
     let mut shop = Shop::new();
     shop.edit(FIREWALL, "");
-    run_released(&shop.cluster, "0.1.5", &format!("deploy --yes {SECRETS}"));
+    run_released(&shop.cluster, "0.1.6", &format!("deploy --yes {SECRETS}"));
     shop.open();
     let untouched = |shop: &Shop| -> Vec<String> {
         let command = "systemctl show -p MainPID docker haproxy && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web";

@@ -64,6 +64,52 @@ fn a_dump_that_does_not_load_is_noticed_loaded_in_part_and_corrected() {
     shop.expect(&exported);
 }
 
+/// The program in the folder of the copy.
+const COPY: &str = "/var/lib/rancher-gen/backups/db/copy/backup.sh";
+
+#[test]
+fn a_fetched_dump_and_a_copy_give_rows_back_and_leave_the_running_database_alone() {
+    let mut shop = Shop::new(&["d1"]);
+    shop.start();
+    shop.as_owner("create database wiki;\n\\connect wiki\ncreate table pages as select 'saved' as text");
+    let saved = shop.save();
+    shop.as_owner("\\connect wiki\nupdate pages set text = 'later'");
+    shop.change_password("second-one");
+    shop.write();
+    let (rows, desk) = (shop.rows.clone(), shop.cluster.desk().to_owned());
+    let page = |shop: &Shop, database: &str| shop.as_owner(&format!("\\connect {database}\ntable pages"));
+
+    assert_says(&shop.ends_with(0, "restore db --fetch shop.sql"), "its database shop");
+    shop.ends_with(0, "restore db --fetch wiki.sql --database wiki");
+    assert_says(&shop.ends_with(1, "restore db --fetch none.sql --database none"), "shop, template_postgis, wiki");
+    shop.as_owner("create database rescue");
+    for file in ["shop.sql", "wiki.sql"] {
+        shop.as_owner(&format!("\\connect rescue\n{}", fs::read_to_string(desk.join(file)).unwrap()));
+    }
+    assert_eq!([shop.as_owner("\\connect rescue\ntable orders"), page(&shop, "rescue")], ["1", "saved"]);
+    let stored = "/etc/rancher-gen/backup.sh restic db dump latest /dump | docker exec -i db psql -U shop -d rescue";
+    assert_says(&shop.cluster.run("d1", &format!("! {stored} 2>&1")), "so it has not run");
+
+    assert_says(&shop.ends_with(0, "restore db --yes --beside"), &format!("{COPY} read-copy db"));
+    // The check has its own scratch copy.
+    shop.ends_with(0, "run check-backup-db");
+    assert_eq!(shop.cluster.run("d1", &format!("{COPY} read-copy db -Atc 'table orders'")), "1");
+    assert_says(&shop.ends_with(0, "status"), &format!("{COPY} remove-copy db"));
+    shop.cluster.run("d1", &format!("{COPY} remove-copy db"));
+    assert_eq!(shop.cluster.run("d1", "{ docker ps -a; docker volume ls; } | grep -c copy || true"), "0");
+    assert!(!shop.ends_with(0, "status").contains("a copy"));
+    shop.expect(&rows);
+    assert_eq!(page(&shop, "wiki"), "later");
+
+    shop.ends_with(0, "restore db --yes --from-file wiki.sql");
+    shop.expect(&saved);
+    assert_eq!(page(&shop, "wiki"), "saved");
+
+    shop.ends_with(0, "restore db --yes --beside");
+    shop.ends_with(0, "uninstall --yes");
+    assert_eq!(shop.cluster.run("d1", "docker ps -aq"), "");
+}
+
 #[test]
 fn a_full_storage_recovers_and_a_shorter_keep_is_refused() {
     let mut shop = Shop::new(&["d1"]);

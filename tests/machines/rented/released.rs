@@ -48,8 +48,8 @@ fn a_site_of_0_1_4_keeps_its_containers_builds_certificate_backups_and_history()
 }
 
 #[test]
-fn a_site_of_0_1_5_keeps_its_containers_builds_certificate_backups_and_history() {
-    take_over_site_of("0.1.5");
+fn a_site_of_0_1_6_keeps_its_containers_builds_certificate_backups_and_history() {
+    take_over_site_of("0.1.6");
 }
 
 fn take_over_site_of(version: &str) {

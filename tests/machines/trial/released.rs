@@ -34,8 +34,8 @@ fn a_trial_of_0_1_4_keeps_its_nodes_data_secrets_and_backups() {
 }
 
 #[test]
-fn a_trial_of_0_1_5_keeps_its_nodes_data_secrets_and_backups() {
-    take_over_trial_of("0.1.5");
+fn a_trial_of_0_1_6_keeps_its_nodes_data_secrets_and_backups() {
+    take_over_trial_of("0.1.6");
 }
 
 fn take_over_trial_of(version: &str) {

@@ -90,6 +90,8 @@ fn restic_gets_its_options_and_its_messages_are_plain() {
                 "second='204800 51200 /' short_of_room 30000 / 30000 /srv",
                 "/ has 50 MiB free, and needs 69 MiB",
             ),
+            ("second='204800 51200 /srv 9000 449' short_of_room 0 / 0 /srv", "/srv has only 449 inodes free"),
+            ("second='204800 51200 /srv 0 0' short_of_room 0 / 0 /srv", ""),
             ("REPOSITORY=sftp:u@box:a/b sftp_command key", "ssh -i key -p 22 … u@box -s sftp"),
             ("REPOSITORY=sftp://u@box:23/a sftp_command key", "ssh -i key -p 23 … u@box -s sftp"),
             ("restic() { echo $AWS_DEFAULT_REGION; }; BACKUP_PASSWORD=a REGION=fr-par with_restic", "fr-par"),
@@ -118,6 +120,27 @@ fn check(setup: &str, table: &[(&str, &str)]) {
         top().join("templates").display()
     );
     Node::new().check(&format!("{start}\n{setup}"), table);
+}
+
+#[test]
+fn a_received_file_a_local_repository_and_a_load_stop_at_the_reserve() {
+    let setup = r#"df() { echo; for path in "${@:3}"; do if [ -e ~/full ]; then echo 204800 0 $path; else echo 204800 51200 $path; fi; done; }
+        fill() { touch ~/full; sleep 60; }
+        gzip() { fill; }; snapshot() { fill; }; load_dump() { fill; }
+        make_room() { rm ~/full; echo pruned; }
+        wait_for_service() { :; }; on_server() { [ $1 != active ] && echo "$1" >>~/scripts || echo active; }
+        trap 'rm -f ~/full' EXIT"#;
+    check(
+        setup,
+        &[
+            ("(receive </dev/null); ls work", "…the work was stopped…cannot be stored in ~/work"),
+            ("REPOSITORY=~/a store_or_make_room row mark ~/b/data", "…pruned\npruned\n…seems to be full…the work was stopped…"),
+            (
+                "echo id >work/staged; SCRIPTS[discard]=drop; (METHOD=in-place load); cat scripts",
+                "…the work was stopped…keeps its current data\ndiscard",
+            ),
+        ],
+    );
 }
 
 #[test]

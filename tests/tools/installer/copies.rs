@@ -40,7 +40,7 @@ fn programs(templates: &Templates) -> [String; 4] {
 
 #[test]
 fn unedited_scripts_of_each_release_give_the_present_programs() {
-    for release in ["", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.1.5"] {
+    for release in ["", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.1.5", "0.1.6"] {
         let folder = tempfile::tempdir().unwrap();
         let script = r#"git archive "$0:templates" | tar -xC "$1"; find "$1" -type f ! -name '*.sh' ! -path '*/install/*.sh.j2' -delete
             find "$1" -mindepth 1 -type d -empty -delete"#;
@@ -53,7 +53,7 @@ fn unedited_scripts_of_each_release_give_the_present_programs() {
 #[test]
 fn each_script_of_the_last_releases_adds_only_its_edit() {
     let built_in = programs(&Templates::embedded());
-    for release in ["0.1.3", "0.1.4", "0.1.5"] {
+    for release in ["0.1.3", "0.1.4", "0.1.5", "0.1.6"] {
         let tree = format!("{}:templates", commit(release));
         let paths = run(program("git").current_dir(top()).args([
             "ls-tree",

@@ -148,7 +148,7 @@ pub(in crate::cli) fn perform(
             format!("done in {seconds} s: {node} leads {database}\n")
         }
         (End::Done, Maintenance::StartCopy(copy)) => {
-            format!("done in {seconds} s: the copy of {} runs\n", copy.database)
+            format!("done in {seconds} s: the copy of {} is ready\n", copy.database)
         }
         (End::Unchanged, Maintenance::Promote(_)) => "nothing to do: that member leads already\n".to_owned(),
         (End::Unchanged, Maintenance::Uninstall) => "nothing to do: nothing is installed\n".to_owned(),

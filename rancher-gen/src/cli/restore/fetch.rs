@@ -1,5 +1,6 @@
 //! `rancher-gen restore --fetch`: brings the dump of a backup to this machine.
 
+use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
 use std::process::Stdio;
 
@@ -9,6 +10,7 @@ use rancher_topology::Topology;
 use rancher_topology::topology::BackupMethod;
 
 use super::Args;
+use super::plain::{self, Contents};
 use crate::cli::instances::environment_check;
 use crate::cli::remote::{Host, quoted};
 use crate::cli::{Failure, print};
@@ -32,12 +34,13 @@ pub(super) fn run(args: &Args, path: &Path) -> Result<Exit, Failure> {
         |_| {},
     )?;
     let backup = choose(&cluster, &version, args)?;
-    download(&cluster, &host, &backup, path)?;
+    let contents = download(&cluster, &host, &backup, args.database.as_deref(), path)?;
+    let file = path.display().to_string();
     print(&format!(
-        "{} has the dump of the backup {} of {service}, from {}\n",
-        path.display(),
+        "{file} has the dump of the backup {} of {service}, from {}\n{}",
         backup.id,
-        backup.time
+        backup.time,
+        contents.directions(&file)
     ))?;
     Ok(Exit::Done)
 }
@@ -49,9 +52,7 @@ fn host_with_dumps(topology: &Topology, service: &str, skip: &[String]) -> Resul
             Exit::Usage,
             format!("the backups of {service} are copies of its folders, and no dumps"),
         )
-        .and(format!(
-            "to get single files, run on its node: /etc/rancher-gen/backup.sh restic {service} restore --help"
-        )));
+        .and("to get single files, use --beside"));
     }
     let mut hosts = topology[id].placement.iter().map(|node| Host::of(topology, *node));
     let host = hosts.find(|host| !skip.contains(&host.name));
@@ -85,7 +86,13 @@ fn choose(cluster: &Cluster<'_>, version: &Version, args: &Args) -> Result<Backu
 }
 
 /// The file gets its name only when it is complete, and only its owner can read it.
-fn download(cluster: &Cluster<'_>, host: &Host, backup: &Backup, path: &Path) -> Result<(), Failure> {
+fn download(
+    cluster: &Cluster<'_>,
+    host: &Host,
+    backup: &Backup,
+    database: Option<&str>,
+    path: &Path,
+) -> Result<Contents, Failure> {
     let of_node =
         |reason: &str| Failure::said(Exit::No, format!("no backup was fetched from {}: {reason}", host.name));
     let of_file = |error: &std::io::Error| Failure::io(path.display(), error);
@@ -102,14 +109,23 @@ fn download(cluster: &Cluster<'_>, host: &Host, backup: &Backup, path: &Path) ->
     let mut ssh =
         connection.attach(host, &script, Stdio::null(), false).map_err(|reason| of_node(&reason))?;
 
-    let copied = match ssh.stdout.take() {
-        Some(mut dump) => std::io::copy(&mut dump, &mut file),
-        None => Ok(0),
-    };
+    let dump = ssh.stdout.take().ok_or_else(|| of_node("ssh has no output"))?;
+    let mut output = BufWriter::new(&mut file);
+    let written = plain::write(BufReader::new(dump), &mut output, &backup.id, database);
     let has_succeeded = ssh.wait().is_ok_and(|status| status.success());
-    if copied.map_err(|error| of_file(&error))? != backup.bytes || !has_succeeded {
+    let contents = written.map_err(|error| of_file(&error))?;
+    output.flush().map_err(|error| of_file(&error))?;
+    drop(output);
+    if contents.bytes != backup.bytes || !has_succeeded {
         return Err(of_node("the dump has not arrived completely"));
     }
+    if let Some(name) = database.filter(|_| contents.plain.is_none()) {
+        let failure = Failure::said(Exit::No, format!("the backup {} has no SQL database {name}", backup.id));
+        return Err(match &contents.databases[..] {
+            [] => failure.and("leave out --database"),
+            names => failure.and(format!("it has: {}", names.join(", "))),
+        });
+    }
     file.persist_noclobber(path).map_err(|error| of_file(&error.error))?;
-    Ok(())
+    Ok(contents)
 }

@@ -1,6 +1,7 @@
 //! `rancher-gen restore`.
 
 mod fetch;
+mod plain;
 
 use std::path::PathBuf;
 
@@ -17,6 +18,9 @@ use super::deploy::{CommonArgs, maintenance, operate_with};
 
   # Go back to an earlier day:
   rancher-gen restore cluster.yaml db --backup 4f1c9a2e
+
+  # Look at a backup in a copy, while the service runs on:
+  rancher-gen restore cluster.yaml db --beside
 
   # With an archive, go back to any time, or look at it in a copy:
   rancher-gen restore cluster.yaml db --at '2027-01-04 13:59:30 UTC'
@@ -55,12 +59,16 @@ pub(super) struct Args {
     /// means the end of the archive
     #[arg(long, value_name = "TIME", group = "source", value_parser = parse_time)]
     at: Option<PointInTime>,
-    /// With --at, only start a copy beside the running database
-    #[arg(long, requires = "at", conflicts_with_all = ["secrets", "leave"])]
+    /// Only start a copy beside the running service, with the data of the backup or of --at
+    #[arg(long, conflicts_with_all = ["secrets", "leave", "fetch", "from_file", "from_environment", "undo"])]
     beside: bool,
-    /// Only write the dump of the backup into this new file
+    /// Only write the dump of the backup into this new file. An SQL client loads one database from it, into
+    /// the database that you name there
     #[arg(long, value_name = "FILE", group = "source", conflicts_with = "dry_run")]
     fetch: Option<PathBuf>,
+    /// With --fetch, choose that one database [default: the first with a table]
+    #[arg(long, value_name = "NAME", requires = "fetch")]
+    database: Option<String>,
     /// Restore this file: a dump written by --fetch, or by the database's native tool. It can be compressed
     /// with gzip
     #[arg(long, value_name = "FILE", group = "source", conflicts_with = "backup")]
@@ -86,8 +94,8 @@ pub(super) fn run(args: Args) -> Result<Exit, Failure> {
     if let Some(path) = &args.fetch {
         return fetch::run(&args, path);
     }
-    if let Some(time) = args.at.filter(|_| args.beside) {
-        return start_copy(&args, time);
+    if args.beside {
+        return start_copy(&args);
     }
     let source = match (args.from_file, args.from_environment, args.at) {
         (Some(path), ..) => Source::File(path),
@@ -106,11 +114,11 @@ fn parse_time(text: &str) -> Result<PointInTime, String> {
     text.parse().map_err(|error: Failure| error.message())
 }
 
-fn start_copy(args: &Args, time: PointInTime) -> Result<Exit, Failure> {
+fn start_copy(args: &Args) -> Result<Exit, Failure> {
     let ([database], [] | [_]) = (&args.services[..], &args.backup[..]) else {
-        return Err(Failure::said(Exit::Usage, "--beside takes one database, and one archive"));
+        return Err(Failure::said(Exit::Usage, "--beside takes one service, and one backup or archive"));
     };
-    let mut copy = DatabaseCopy::new(database, time);
-    copy.archive = args.backup.first().cloned();
+    let mut copy = DatabaseCopy::new(database, args.at);
+    copy.backup = args.backup.first().cloned();
     maintenance::perform(&args.common, &Maintenance::StartCopy(copy), "the copy", "again")
 }

@@ -130,6 +130,7 @@ impl<'a> Records<'a> {
             Source::File(path) => Some(path.display().to_string()),
             _ => None,
         };
+        self.history.last_choices.clone_from(&schedule.choices);
         self.history.unfilled = self.unfilled_places();
         self.start_backup_terms(schedule);
         // Without the builds, the nodes have not got the `resets` that these states count on.

@@ -65,6 +65,10 @@ pub(super) struct History {
     /// The file of the last deployment, if that was `restore --from-file`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) last_dump: Option<String>,
+    /// The data that the last deployment has chosen for each restored service, as the nodes record it.
+    /// The node that has this record can be the one that is lost.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) last_choices: BTreeMap<String, String>,
     /// The jobs with `scale: 1` and without a schedule, by their names.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) single_jobs: BTreeMap<String, SingleJob>,

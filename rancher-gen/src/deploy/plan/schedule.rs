@@ -27,6 +27,8 @@ pub(in crate::deploy) struct Schedule {
     pub(in crate::deploy) dispensable: Vec<(NodeId, String)>,
     /// The services that get their data from another place, by their names.
     pub(in crate::deploy) handovers: BTreeMap<String, Handover>,
+    /// The data that each restored service gets, as the nodes record it.
+    pub(in crate::deploy) choices: BTreeMap<String, String>,
     /// The quorums whose voters the steps change, so that the user needs no command of their product.
     pub(super) managed_quorums: std::collections::BTreeSet<rancher_topology::topology::ServiceId>,
     /// The quorums that a step founds anew.

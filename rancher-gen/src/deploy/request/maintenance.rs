@@ -21,7 +21,7 @@ pub enum Maintenance {
     Uninstall,
     /// Makes another member of a database with `placement` its leader.
     Promote(Promotion),
-    /// Starts a copy of a database at a point in time, beside the running one.
+    /// Starts a copy of a backup, or of a database at a point in time, beside the running service.
     StartCopy(DatabaseCopy),
 }
 
@@ -42,22 +42,23 @@ impl Promotion {
     }
 }
 
-/// The database and the time of a copy.
+/// The service and the data of a copy.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DatabaseCopy {
     /// Its name.
     pub database: String,
-    /// The time up to which the copy has the writes.
-    pub time: PointInTime,
-    /// The name of the archive, if several have that time.
-    pub archive: Option<String>,
+    /// The time up to which the copy has the writes of the archive. Without it, the copy has a backup.
+    pub time: Option<PointInTime>,
+    /// The id of the backup, or the name of the archive. Default: the plan chooses, as for a restore.
+    #[serde(alias = "archive")]
+    pub backup: Option<String>,
 }
 
 impl DatabaseCopy {
-    /// Leaves the choice of the archive to the plan.
-    pub fn new(database: impl Into<String>, time: PointInTime) -> Self {
-        Self { database: database.into(), time, archive: None }
+    /// Leaves the choice of the backup or the archive to the plan.
+    pub fn new(database: impl Into<String>, time: Option<PointInTime>) -> Self {
+        Self { database: database.into(), time, backup: None }
     }
 }
 
@@ -104,11 +105,18 @@ impl Maintenance {
                     _ => Ok(()),
                 }
             }
-            Self::StartCopy(copy) if !topology.has_archive(database(topology, &copy.database)?.server) => {
-                Err(Error::said(Exit::Usage, format!("{} has no `archive` under `backup`", copy.database))
-                    .and("to get the dump of a backup, use --fetch"))
+            Self::StartCopy(DatabaseCopy { database: name, time, .. }) => {
+                let id = service(topology, name)?;
+                match topology.backup_of(id) {
+                    None => Err(Error::said(Exit::Usage, format!("{name} has no `backup`"))),
+                    Some(backup) if time.is_some() && backup.archive.is_none() => {
+                        Err(Error::said(Exit::Usage, format!("{name} has no `archive` under `backup`"))
+                            .and("for a copy of a backup, leave out --at"))
+                    }
+                    Some(_) => Ok(()),
+                }
             }
-            Self::Restart(_) | Self::Uninstall | Self::StartCopy(_) => Ok(()),
+            Self::Restart(_) | Self::Uninstall => Ok(()),
         }
     }
 }

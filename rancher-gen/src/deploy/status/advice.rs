@@ -45,6 +45,10 @@ pub(super) fn all(
     ranked.extend(for_databases.into_iter().map(|advice| (Rank::Leader, advice)));
     if is_unfinished {
         let last_command = unfinished::last_command(machines, history);
+        // A node that lacks its data would advise the newest backup, in place of the chosen one.
+        if is_restore(&last_command) {
+            ranked.retain(|(_, advice)| !is_restore(advice));
+        }
         // No data is half restored, so a deployment can keep the running service, and start its paused backups.
         if last_command.effect == AdviceEffect::Discards
             && machines.iter().all(|machine| machine.state.restoring.is_empty())
@@ -78,6 +82,10 @@ pub(super) fn all(
         distinct.insert(0, Advice::run("To see the last deployments", AdviceEffect::Looks, "history", &[]));
     }
     distinct
+}
+
+fn is_restore(advice: &Advice) -> bool {
+    matches!(&advice.action, AdvisedAction::Run(command) if command.starts_with("rancher-gen restore "))
 }
 
 /// A node chooses between `deploy` and `rollback` by its own history, which is out of date if a deployment has skipped it.

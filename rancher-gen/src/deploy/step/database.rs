@@ -2,7 +2,7 @@
 
 use rancher_topology::Topology;
 
-use super::{Errors, Step, StepContext, members};
+use super::{Errors, Step, StepContext, copy_backup, members};
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::deploy::request::PointInTime;
@@ -24,7 +24,7 @@ impl DatabaseStep {
     /// A step on the members would explain a later failover, so a copy has another action.
     const fn action(&self) -> &'static str {
         if matches!(self.request.action, DatabaseAction::StartCopy(_)) {
-            "start-copy"
+            copy_backup::ACTION
         } else {
             members::ACTION
         }

@@ -5,6 +5,7 @@
 
 pub(super) mod build;
 mod context;
+pub(super) mod copy_backup;
 pub(super) mod database;
 pub(super) mod drain;
 pub(super) mod drill;

@@ -136,8 +136,7 @@ impl Survey {
 
     /// Returns the choice of a service's restore that has not finished. 0.1.3 did not record it.
     pub(super) fn unfinished_choice(&self, service: &str) -> Option<Choice> {
-        let mut records = self.members().flat_map(|(_, machine)| &machine.state.unfinished_choices);
-        Some(Choice::from_record(&records.find(|record| record.service == service)?.choice))
+        unfinished::choices(&self.machines, &self.history, service).into_iter().next()
     }
 
     /// True if no node was ever healthy.

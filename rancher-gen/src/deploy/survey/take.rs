@@ -10,7 +10,7 @@ use crate::deploy::history::{Build, History, Version, origin};
 use crate::deploy::locks::first_call;
 use crate::deploy::locks::holder::has_ended;
 use crate::deploy::other_storage;
-use crate::deploy::request::{Options, Request, Source, database};
+use crate::deploy::request::{Options, Request, Source};
 use crate::deploy::secrets::Secrets;
 use crate::remote::protocol::backups::{ListBackups, Listing};
 use crate::remote::protocol::changes::PendingChanges;
@@ -225,9 +225,10 @@ impl Surveyor<'_> {
     fn list_restored_backups(&self, survey: &mut Survey) {
         let topology = &self.version.topology;
         if let Request::StartCopy(copy) = self.request
-            && let Ok(cluster) = database(topology, &copy.database)
+            && let Ok(service) = crate::find::service(topology, &copy.database)
         {
-            self.list_backups(&topology[cluster.server], Listing::Spans, survey);
+            let listing = if copy.time.is_some() { Listing::Spans } else { Listing::Backups };
+            self.list_backups(&topology[service], listing, survey);
         }
         let Some(restore) = self.request.restore() else { return };
         for backup in self.request.restored_backups(topology) {

@@ -39,6 +39,21 @@ pub(in crate::deploy) fn installation(history: &History) -> Advice {
     }
 }
 
+/// Returns the data that an interrupted restore has chosen for a service.
+///
+/// A node records that once it has checked the data. The history stands in for a node that is silent or was replaced.
+pub(super) fn choices(machines: &[Machine], history: &History, service: &str) -> Vec<Choice> {
+    let records = machines.iter().flat_map(|machine| &machine.state.unfinished_choices);
+    let mut words: Vec<&String> =
+        records.filter(|record| record.service == service).map(|record| &record.choice).collect();
+    let is_marked = machines.iter().any(|machine| machine.state.restoring.iter().any(|name| name == service));
+    let lacks_node = machines.iter().any(|machine| !machine.takes_part() || !machine.state.installed);
+    if words.is_empty() && history.is_unfinished && (is_marked || lacks_node) {
+        words.extend(history.last_choices.get(service));
+    }
+    words.into_iter().map(|word| Choice::from_record(word)).collect()
+}
+
 /// Returns the command that gives some services the same data as their interrupted restore, if that has got as far as a choice.
 pub(in crate::deploy) fn restore(
     machines: &[Machine],
@@ -46,9 +61,7 @@ pub(in crate::deploy) fn restore(
     services: &BTreeSet<&String>,
 ) -> Option<Advice> {
     let names: Vec<&str> = services.iter().map(|name| name.as_str()).collect();
-    let records = machines.iter().flat_map(|machine| &machine.state.unfinished_choices);
-    let records = records.filter(|record| services.contains(&record.service));
-    let choices: Vec<Choice> = records.map(|record| Choice::from_record(&record.choice)).collect();
+    let choices: Vec<Choice> = names.iter().flat_map(|name| choices(machines, history, name)).collect();
     // 0.1.3 has recorded no choice.
     if choices.is_empty() && machines.iter().all(|machine| machine.state.restoring.is_empty()) {
         return None;

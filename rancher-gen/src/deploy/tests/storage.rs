@@ -5,9 +5,11 @@ use serde_json::{Value, json};
 use super::builds::Altered;
 use super::copies::copy_machine;
 use super::identity::{Edits, address, running, shop};
-use super::{Options, deploy, options, refusals, run, text};
+use super::scenarios::with_backups;
+use super::{Options, deploy, options, refusals, run, run_request, text};
+use crate::deploy::request::{DatabaseCopy, Request};
 use crate::deploy::simulation::containers::Simulation;
-use crate::deploy::{AdviceEffect, status};
+use crate::deploy::{Advice, AdviceEffect, status};
 use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::backups::ListBackups;
 
@@ -148,4 +150,49 @@ fn an_interrupted_undo_is_not_taken_for_a_new_version() {
     let earlier = shop(&[WITH_BACKUPS, &[("17.6", "15.14")]].concat());
     let printed = text(&run(&nodes, &earlier, &options()).0.schedule.plan);
     assert!(printed.contains("restore FILE db --undo") && !printed.contains("--upgrade"), "{printed}");
+}
+
+#[test]
+fn a_copy_beside_the_service_takes_the_newest_or_the_named_backup_and_stops_nothing() {
+    let (simulation, version) = (running(WITH_BACKUPS), shop(WITH_BACKUPS));
+    let nodes = with_backups(&simulation);
+    for (named, refusal, actions) in [
+        (None, "", ["start-copy"].as_slice()),
+        (Some("4f1c9a2e"), "", &["start-copy"]),
+        (Some("4f1c"), "backup-choice", &[]),
+    ] {
+        let copy = DatabaseCopy { backup: named.map(str::to_owned), ..DatabaseCopy::new("db", None) };
+        let plan = run_request(&nodes, &version, &Request::StartCopy(copy), &options()).0.schedule.plan;
+        assert_eq!(refusals(&plan), refusal, "{}", text(&plan));
+        assert_eq!(plan.tasks.iter().map(|task| task.action.to_string()).collect::<Vec<_>>(), actions);
+    }
+}
+
+#[test]
+fn the_history_has_the_choice_of_a_restore_whose_node_has_lost_it() {
+    let (simulation, version) = (running(WITH_BACKUPS), shop(WITH_BACKUPS));
+    let restore = Options { restore: vec!["db".to_owned()], ..options() };
+    assert_eq!(run(&with_backups(&simulation), &version, &restore).0.history.last_choices["db"], "4f1c9a2e");
+
+    let nodes = Altered(&simulation, |_: &str, _: &dyn NodeRequest, reply: &mut Value| {
+        let Some(text) = reply["history"].as_str() else { return };
+        let mut history: Value = serde_json::from_str(text).unwrap();
+        history["is_unfinished"] = json!(true);
+        history["deployments"][0]["result"] = json!("unfinished");
+        history["last_choices"]["db"] = json!("at:first:1798282800000000");
+        reply["history"] = json!(history.to_string());
+        reply["restoring"] = json!(["db"]);
+    });
+    let of_refusals = |options: &Options| -> Vec<Advice> {
+        let obstacles = run(&nodes, &version, options).0.schedule.plan.obstacles;
+        obstacles.into_iter().flat_map(|obstacle| obstacle.advice).collect()
+    };
+    for advice in
+        [status::ask(&nodes, &version.topology).advice, of_refusals(&options()), of_refusals(&restore)]
+    {
+        let lines = advice.iter().map(ToString::to_string);
+        let restores: Vec<String> = lines.filter(|line| line.contains("rancher-gen restore")).collect();
+        let has_time = |line: &String| line.contains("--at '2026-12-26 11:00:00 UTC' --backup first");
+        assert!(!restores.is_empty() && restores.iter().all(has_time), "{advice:#?}");
+    }
 }

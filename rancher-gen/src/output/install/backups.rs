@@ -55,7 +55,8 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
             }
             BackupMethod::InPlace(own) => {
                 let only_in_place = vec![
-                    ("earlier-data", own.earlier_data.as_str()),
+                    ("discard", own.discard.as_str()),
+                    ("earlier-data", &own.earlier_data),
                     ("start-scratch", &own.start_scratch),
                     ("stop-scratch", &own.stop_scratch),
                 ];
@@ -137,6 +138,7 @@ fn scripts(own: &ProductBackup) -> Vec<(&'static str, &str)> {
         ("accounts", &own.accounts),
         ("logins", &own.logins),
         ("import", &own.import),
+        ("client", &own.client),
         ("undo", &own.undo),
     ]
 }

@@ -265,6 +265,21 @@ impl NodeRequest for RestoreAction {
     }
 }
 
+/// Restores a backup into a copy beside its service, which stays until the user removes it.
+#[derive(Debug)]
+pub(crate) struct StartCopy {
+    pub(crate) service: String,
+    pub(crate) id: String,
+}
+
+impl NodeRequest for StartCopy {
+    type Reply = Remarks;
+
+    fn invocation(&self) -> Invocation<'_> {
+        Invocation::locked(&["--backup", &format!("copy {} {}", self.service, self.id)])
+    }
+}
+
 /// Pauses the jobs, and stops some containers and processes.
 #[derive(Debug)]
 pub(crate) struct StopForRestore {

@@ -175,7 +175,7 @@ constructor! {
     /// ```
     ProductBackup(ready: &str, dump: &str, facts: &str, restore: &str)
     {ready: ready.to_owned(), dump: dump.to_owned(), facts: facts.to_owned(), restore: restore.to_owned()}
-    unless setup accounts logins import identity active undo earlier_data start_scratch stop_scratch
+    unless setup accounts logins import client identity active discard undo earlier_data start_scratch stop_scratch
 }
 
 constructor! {

@@ -115,14 +115,32 @@ why_not_listed() { # SERVICE MESSAGES
     grep -v '^Is there a repository' <<<"$2" | sed 's/^/  /'
 }
 
-stage_backup() { # SERVICE CHOICE
-    local told name image build PINNED_IMAGE=''
-    prepare
+# Sets PINNED_IMAGE of the caller to the build that the service runs.
+prepare_scratch_container() { # SERVICE
+    local name image build
     name=$(backup_setting "$HERE" "$1" CONTAINER)
     if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
     if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
         PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build
     fi
+}
+
+start_copy_of_backup() { # SERVICE ID
+    local told PINNED_IMAGE=''
+    load_secrets
+    prepare_scratch_container "$1"
+    call_backup "the copy of $1" start-copy "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+}
+
+remove_copies_of_backups() {
+    local service
+    for service in $(services_with_copy); do run bash "$(program_of_copy "$service")" remove-copy "$service"; done
+}
+
+stage_backup() { # SERVICE CHOICE
+    local told PINNED_IMAGE=''
+    prepare
+    prepare_scratch_container "$1"
     prepare_choice "$1" "$2"
     call_backup "the scratch copy of $1" stage "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
     record_choice "$1" "$2"

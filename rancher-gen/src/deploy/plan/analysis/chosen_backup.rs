@@ -9,8 +9,12 @@ use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Advice, AdviceEffect, Obstacle, Refusal};
 use crate::deploy::report::{Backup, Plan, time_in_words};
 use crate::deploy::request::{PointInTime, Restore, Source};
+use crate::deploy::survey::unfinished;
 use crate::remote::protocol::backups::{Choice, Snapshot};
 use crate::remote::protocol::database::ArchiveSpan;
+
+const LACKS_RESTIC: &str =
+    "a node lacks restic, so a dry run cannot list its backups. A real run lists them before it asks";
 
 #[derive(Clone)]
 pub(in crate::deploy::plan) struct ChosenBackup<'a> {
@@ -78,13 +82,15 @@ pub(super) fn choose_all<'a>(
         let snapshot = survey.backups.get(service).filter(|_| source.has_list()).and_then(|snapshots| {
             let terms =
                 if *source == Source::Backups { survey.backup_terms(service) } else { Terms::default() };
-            choose_and_list(input, restore, &Repository { service, snapshots, terms }, plan)
+            let repository = Repository { service, snapshots, terms };
+            let named = with_unfinished_choice(input, restore, &repository, plan);
+            choose_and_list(&named, &repository, plan)
         });
         let mut span = None;
         if let Source::Time(time) = source {
             span = archive_choice::choose(input, service, *time, &restore.backups, plan);
         } else if *source == Source::Backups && backup.archive.is_some() && restore.backups.is_empty() {
-            plan.refuse(refuse_newest_dump(restore, service));
+            plan.refuse(refuse_newest_dump(input, restore, service));
         }
         let has_folder_to_undo = *source == Source::SetAside
             && topology.database_cluster_of(backup.service).is_some()
@@ -106,16 +112,9 @@ pub(super) fn choose_all<'a>(
         backup.source.has_list() && !survey.backups.contains_key(topology[backup.service].name.as_str())
     };
     if chosen.iter().any(lacks_list) {
-        plan.notes.push(
-            "a node lacks restic, so a dry run cannot list its backups. A real run lists them before it asks"
-                .to_owned(),
-        );
+        plan.notes.push(LACKS_RESTIC.to_owned());
     } else if let Some(id) = unknown_id {
-        plan.refuse(Obstacle::new(Refusal::BackupChoice, format!("The list has no backup {id}")));
-        // After a typing error, the newest backup must not look like the user's choice.
-        for backup in &mut plan.backups {
-            backup.is_chosen = false;
-        }
+        refuse_unknown(id, plan);
         for backup in &mut chosen {
             backup.snapshot = None;
         }
@@ -123,12 +122,47 @@ pub(super) fn choose_all<'a>(
     chosen
 }
 
+/// Chooses the backup for `restore --beside`, and lists the backups in the plan.
+pub(in crate::deploy::plan) fn choose_for_copy<'a>(
+    PlanInput { survey, .. }: PlanInput<'a>,
+    service: &'a str,
+    named: &[String],
+    plan: &mut Plan,
+) -> Option<&'a Snapshot> {
+    let Some(snapshots) = survey.backups.get(service) else {
+        plan.notes.push(LACKS_RESTIC.to_owned());
+        return None;
+    };
+    let repository = Repository { service, snapshots, terms: survey.backup_terms(service) };
+    let chosen = choose_and_list(named, &repository, plan);
+    if let Some(id) = named.iter().find(|id| snapshots.iter().all(|snapshot| snapshot.id != **id)) {
+        refuse_unknown(id, plan);
+        return None;
+    }
+    chosen
+}
+
+fn refuse_unknown(id: &str, plan: &mut Plan) {
+    plan.refuse(Obstacle::new(Refusal::BackupChoice, format!("The list has no backup {id}")));
+    // After a typing error, the newest backup must not look like the user's choice.
+    for backup in &mut plan.backups {
+        backup.is_chosen = false;
+    }
+}
+
 /// The newest dump can lack a day of the writes that the archive has.
-fn refuse_newest_dump(restore: &Restore, service: &str) -> Obstacle {
+fn refuse_newest_dump(PlanInput { survey, .. }: PlanInput<'_>, restore: &Restore, service: &str) -> Obstacle {
     let reason = format!(
         "{service} has an archive, which has later writes than its dumps.\n\
          Choose a time with --at, or one of the dumps with --backup."
     );
+    // The end of the archive has the mistake that the interrupted restore was to remove.
+    let services = restore.services.iter().collect();
+    if survey.unfinished_choice(service).is_some()
+        && let Some(advice) = unfinished::restore(&survey.machines, &survey.history, &services)
+    {
+        return Obstacle::new(Refusal::BackupChoice, reason).advising_with_care(advice);
+    }
     let mut words: Vec<&str> = restore.services.iter().map(String::as_str).collect();
     words.extend(["--at", "latest", "--dry-run"]);
     Obstacle::new(Refusal::BackupChoice, reason).advising(Advice::run(
@@ -139,12 +173,13 @@ fn refuse_newest_dump(restore: &Restore, service: &str) -> Obstacle {
     ))
 }
 
-fn choose_and_list<'s>(
+/// Returns the ids that the user has named, and the one of an interrupted restore unless they replace it.
+fn with_unfinished_choice(
     input: PlanInput<'_>,
     restore: &Restore,
-    repository: &Repository<'s>,
+    repository: &Repository<'_>,
     plan: &mut Plan,
-) -> Option<&'s Snapshot> {
+) -> Vec<String> {
     let service = repository.service;
     let is_listed = |id: &String| repository.snapshots.iter().any(|snapshot| snapshot.id == *id);
     let mut named = restore.backups.clone();
@@ -157,7 +192,16 @@ fn choose_and_list<'s>(
             .push(format!("this continues the unfinished restore of {service}, which had the backup {id}. --backup chooses another one"));
         named.push(id);
     }
-    let chosen = repository.choose(&named).map_err(|obstacle| plan.refuse(obstacle)).ok();
+    named
+}
+
+fn choose_and_list<'s>(
+    named: &[String],
+    repository: &Repository<'s>,
+    plan: &mut Plan,
+) -> Option<&'s Snapshot> {
+    let service = repository.service;
+    let chosen = repository.choose(named).map_err(|obstacle| plan.refuse(obstacle)).ok();
 
     plan.warnings.extend(repository.clock_warning());
     let has_own = repository.snapshots.iter().any(|snapshot| repository.terms.owns(snapshot));

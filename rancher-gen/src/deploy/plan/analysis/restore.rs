@@ -215,6 +215,7 @@ impl<'a> Restoration<'a> {
         for backup in &self.chosen {
             let name = &topology[backup.service].name;
             schedule.is_final = true;
+            schedule.choices.insert(name.to_string(), backup.choice().to_string());
             let step = self.replacement_numbers.get(&backup.service).map(usize::to_string);
             schedule.handovers.extend(self.handover(backup).map(|handover| (name.to_string(), handover)));
             let (step, reason) = match backup.source {

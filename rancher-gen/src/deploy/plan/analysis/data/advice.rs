@@ -5,7 +5,7 @@ use rancher_topology::topology::{Backup, ServiceId};
 use crate::answers::failure::words::listed;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{Advice, AdviceEffect, Obstacle};
-use crate::deploy::survey::Machine;
+use crate::deploy::survey::{Machine, unfinished};
 
 pub(super) fn move_instead_of_rollback(service: &str) -> String {
     format!("A rollback moves no data. Deploy the earlier file instead, with: --move {service}")
@@ -31,6 +31,14 @@ pub(super) fn with_restore(input: PlanInput<'_>, service: ServiceId, obstacle: O
         has_archive |= backup.archive.is_some();
         if survey.machines.iter().any(|machine| has_files(machine, name)) {
             with_data.push(name);
+        }
+    }
+    // The newest data has the mistake that an interrupted restore was to remove.
+    if survey.unfinished_choice(&topology[service].name).is_some() {
+        let owned: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+        if let Some(advice) = unfinished::restore(&survey.machines, &survey.history, &owned.iter().collect())
+        {
+            return obstacle.advising_with_care(advice);
         }
     }
     if has_archive {
