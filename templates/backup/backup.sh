@@ -13,6 +13,7 @@
 # For install.sh:
 #   backup.sh start-copy SERVICE ID  like `check`, and keep the copy and its server
 #   backup.sh locales SERVICE        print the locales of the installed PostgreSQL
+#   backup.sh password SERVICE WORK  `check` a new password, `add` it, or `retire` the others
 #   backup.sh receive SERVICE        keep the dump on standard input, as the choice `file`
 #   backup.sh freeze SERVICE         dump the stopped service with its installed image, as the choice `upgrade`
 #   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, at:ARCHIVE:TIME, `file`, `undo` or `upgrade`
@@ -42,12 +43,15 @@ die() {
 
 . node/system/volumes.sh
 
+. node/system/restic.sh
 . node/system/twin.sh
 . node/state/machine.sh
 
 . backup/repository.sh
 
 . backup/owner.sh
+
+. backup/password.sh
 
 . backup/expiry.sh
 
@@ -111,7 +115,7 @@ main() { # ACTION SERVICE OPERANDS
     # The data has the format of the installed image.
     if [[ ${1-} == freeze || ${1-} == locales ]]; then HERE=/etc/rancher-gen; fi
     # shellcheck source=/dev/null
-    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load|(start|read|remove)-copy)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|password|receive|freeze|stage|load|(start|read|remove)-copy)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
         sed -n 's/^#   //p' "$0" >&2
         exit 2
     fi
@@ -122,6 +126,7 @@ main() { # ACTION SERVICE OPERANDS
     forget) forget_known && if [ -n "$HAS_ARCHIVE" ]; then on_member forget-vanished; fi ;;
     locales) locales ;;
     *-copy) cd / && use_names_of_copy && "${1/-/_}" "${@:3}" ;;
+    password) password "${3-check}" ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"

@@ -64,6 +64,7 @@
 #   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
+#   --earlier SECRET              take its value from before an unfinished deployment; can be repeated
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #   --reboot-need                 also report whether the node needs a reboot
 #   --restoring                   accept an earlier version and token of Kubernetes, for a restore

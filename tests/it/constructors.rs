@@ -102,6 +102,7 @@ impl Created {
         self.add(ProductReplication::new(ReplicationMode::Majority));
         self.add(ProductBackup::new("a", "b", "c", "d"));
         self.add(ProductMembers::default());
+        self.add(ProductPasswords::default());
         self.add(ProductVersions::new("queue".parse()?));
         self.add(ProductFault::new("1.0.0".parse()?, "1.0.1".parse()?, "it drops messages".parse()?));
         self.add(PackagedVersion::new(Os::Debian13, "1.0.0".parse()?));

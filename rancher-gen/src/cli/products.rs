@@ -8,7 +8,7 @@ use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
-    ProductMembers, ProductPeers, ProductPort, ProductReady, ProductReplication, ProductSetting,
+    ProductMembers, ProductPasswords, ProductPeers, ProductPort, ProductReady, ProductReplication, ProductSetting,
     ProductSizes, ProductVersions, Quorum, Spanned,
 };
 use rancher_topology::scalar::{Duration, FileOwner, Name, Text};
@@ -69,6 +69,7 @@ struct Entry<'p> {
     shm_size: Option<String>,
     files: &'p [ProductFile],
     initial_secrets: &'p [Text],
+    passwords: Option<&'p ProductPasswords>,
     ready: Option<&'p ProductReady>,
     active: Option<&'p ProductActive>,
     versions: Option<&'p ProductVersions>,
@@ -181,6 +182,7 @@ fn entry(product: &Product) -> Entry<'_> {
         shm_size: product.shm_size.map(|size| size.to_string()),
         files: &product.files,
         initial_secrets: &product.initial_secrets,
+        passwords: product.passwords.as_ref(),
         ready: product.ready.as_ref(),
         active: product.active.as_ref(),
         versions: product.versions.as_ref(),

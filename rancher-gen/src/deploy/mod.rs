@@ -38,6 +38,7 @@ mod simulation;
 mod source;
 mod status;
 mod step;
+mod stored_secrets;
 mod survey;
 #[cfg(test)]
 mod tests;

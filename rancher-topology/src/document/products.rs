@@ -89,6 +89,9 @@ pub struct Product {
     /// `initial-secrets: ADMIN_PASSWORD`. Each name also covers its variant with the suffix `_FILE`.
     #[serde(default)]
     pub initial_secrets: OneOrMany<Text>,
+    /// The scripts that change such a password in a running container.
+    #[serde(default)]
+    pub passwords: Option<super::ProductPasswords>,
     /// The health checks that distinguish a ready member from one that is running but not ready.
     #[serde(default)]
     pub ready: Option<ProductReady>,

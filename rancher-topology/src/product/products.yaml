@@ -706,6 +706,17 @@ postgresql:
   shm-size: 256m
   files: {set-by: ssl_key_file, must-be: private}
   initial-secrets: [POSTGRES_PASSWORD, POSTGRESQL_PASSWORD, POSTGRESQL_POSTGRES_PASSWORD]
+  # The image asks for no password on its socket and on 127.0.0.1. `\password` sends only a hash, so no log has the value.
+  passwords: &postgresql-passwords
+    setup: |
+      export PGUSER="${POSTGRESQL_USERNAME:-${POSTGRES_USER:-postgres}}" PGDATABASE=postgres PGPASSWORD="$PASSWORD"
+      [ ! -r "${POSTGRES_USER_FILE-}" ] || PGUSER=$(cat "$POSTGRES_USER_FILE")
+      [ "$VARIABLE" != POSTGRESQL_POSTGRES_PASSWORD ] || PGUSER=postgres
+      set -- /var/run/postgresql/.s.PGSQL.*[0-9]
+      if [ "$#" = 1 ] && [ -S "$1" ]; then export PGPORT="${1##*.}"; fi
+      sql() { psql -wXAtq -v ON_ERROR_STOP=1 -h "$ADDRESS" -c "$1"; }
+    login: sql 'select 1'
+    change: printf '%s\n' "$NEW_PASSWORD" "$NEW_PASSWORD" | sql '\password'
   ready:
     not-while: it starts or recovers
     # While the image initialises a server, that server has only a Unix socket.
@@ -1013,6 +1024,7 @@ citus:
   user: postgres:postgres
   files: {set-by: ssl_key_file, must-be: private}
   initial-secrets: [POSTGRES_PASSWORD]
+  passwords: *postgresql-passwords
   notes:
     - "`simulate` counts instances. It does not know which of them hold the copies of a piece of data."
   unchecked: [initial-secrets, the user of the image]
@@ -1062,6 +1074,24 @@ mysql:
     - {set-by: [wsrep_node_address, GALERA_NODE_ADDRESS], write: "--wsrep-node-address=${{ address }}", into: command, when: [gcomm://, CLUSTER_JOIN]}
   member-names: [wsrep_cluster_address]
   initial-secrets: [MYSQL_ROOT_PASSWORD, MYSQL_PASSWORD, MARIADB_ROOT_PASSWORD, MARIADB_PASSWORD]
+  # The image creates `root` for several hosts. A change on a replica would be a transaction that its source lacks.
+  passwords: &mysql-passwords
+    setup: |
+      setting() { printenv "MARIADB_$1" || printenv "MYSQL_$1" || cat "$(printenv "MARIADB_$1_FILE" || printenv "MYSQL_$1_FILE" || echo /dev/null)"; }
+      case $VARIABLE in *_ROOT_*) user=root ;; *) user=$(setting USER) ;; esac
+      client=$(command -v mariadb || echo mysql)
+      sql() { printf '%s\n' "$1" | MYSQL_PWD=$PASSWORD "$client" -h localhost -u "$user" -NBr --binary-mode --default-character-set=utf8mb4; }
+    login: sql 'select 1'
+    change: |
+      is_replica=$(sql 'select @@read_only')
+      case $is_replica in 1 | ON) echo 'the server is read-only' >&2 && exit 1 ;; esac
+      new="'$(printf %s "$NEW_PASSWORD" | sed "s/[\\\\']/\\\\&/g")'"
+      case $user/$(sql 'select version()') in
+      root/*) statement="alter user $(sql "select host from mysql.user where user = 'root'" | while read -r host; do printf "root@'%s' identified by %s," "$host" "$new"; done)" ;;
+      *MariaDB*) statement="set password = password($new)" ;;
+      *) statement="alter user user() identified by $new" ;;
+      esac
+      sql "set sql_mode = ''; ${statement%,}"
   active: {port: 3306, when: [REPLICATION_MODE, MARIADB_MASTER_HOST]}
   notes:
     - These ports are for a single server. Declare replication with `listen` and `traffic-to`.
@@ -1204,6 +1234,7 @@ mariadb-galera:
     - {set-by: [wsrep_node_address, GALERA_NODE_ADDRESS], write: "--wsrep-node-address=${{ address }}", into: command, when: [gcomm://, CLUSTER_JOIN]}
   member-names: [wsrep_cluster_address]
   initial-secrets: [MYSQL_ROOT_PASSWORD, MYSQL_PASSWORD, MARIADB_ROOT_PASSWORD, MARIADB_PASSWORD]
+  passwords: *mysql-passwords
   ready:
     not-while: it is not in sync with the cluster
     required: true
@@ -1540,6 +1571,14 @@ mongodb:
   ulimits: {name: nofile, value: 64000, keeps-soft-limit: true}
   files: {set-by: keyFile, must-be: private}
   initial-secrets: [MONGO_INITDB_ROOT_PASSWORD, MONGODB_ROOT_PASSWORD, MONGODB_PASSWORD]
+  passwords:
+    setup: |
+      [ "$VARIABLE" != MONGODB_PASSWORD ] || { echo 'only the root user can change its own password' >&2; exit 1; }
+      export ACCOUNT="${MONGO_INITDB_ROOT_USERNAME:-${MONGODB_ROOT_USER:-root}}"
+      [ ! -r "${MONGO_INITDB_ROOT_USERNAME_FILE-}" ] || ACCOUNT=$(cat "$MONGO_INITDB_ROOT_USERNAME_FILE")
+      shell() { mongosh --quiet --norc admin --eval "const given = process.env; db.auth(given.ACCOUNT, given.PASSWORD); $1"; }
+    login: shell ''
+    change: shell 'db.changeUserPassword(given.ACCOUNT, given.NEW_PASSWORD)'
   ready:
     not-while: it synchronises or recovers
     weak: [ping, serverStatus]

@@ -3,9 +3,7 @@
 use super::replicates;
 use crate::change::{DataChange, Moves};
 use crate::product::{Server, stored_data};
-use crate::scalar::Name;
-use crate::scalar::interpolation::secrets;
-use crate::topology::{EnvironmentValue, ServiceId, Topology};
+use crate::topology::{ServiceId, Topology};
 
 /// The data that has to exist before an instance starts again, for example on a replaced machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,41 +46,6 @@ pub fn data_need(topology: &Topology, service: ServiceId) -> DataNeed {
     } else {
         DataNeed::None
     }
-}
-
-/// Returns the secrets that a service's product reads only at its first start, sorted by name.
-///
-/// The server stores such a password with its data, so a new value reaches only its clients.
-#[must_use]
-pub fn initial_secrets(topology: &Topology, service: ServiceId) -> Vec<Name> {
-    let recognised = Server::of(topology, service).map(|server| server.product);
-    let service = &topology[service];
-    let is_initial = |name: &str| {
-        let mut products = service.product.iter().map(|own| &*own.facts).chain(recognised);
-        products.any(|product| product.initial_secrets.iter().any(|own| own.as_str() == name))
-    };
-    // Grafana has two underscores before `FILE`.
-    let names_file =
-        |name: &str| name.strip_suffix("_FILE").is_some_and(|name| is_initial(name.trim_end_matches('_')));
-    let mut all = Vec::new();
-    for (name, value) in &service.environment {
-        match value {
-            EnvironmentValue::Secret(secret) if is_initial(name.as_str()) => all.push(secret.clone()),
-            EnvironmentValue::Literal(text) if is_initial(name.as_str()) => {
-                all.extend(secrets(text).map(|secret| secret.name));
-            }
-            EnvironmentValue::Literal(path) if names_file(name.as_str()) => {
-                let mounted = service.options.secrets.iter().filter(|file| file.path == *path);
-                all.extend(mounted.map(|file| file.secret.clone()));
-                let filled = service.files.iter().filter(|file| file.path == *path);
-                all.extend(filled.flat_map(|file| file.secrets.iter().cloned()));
-            }
-            _ => {}
-        }
-    }
-    all.sort_unstable();
-    all.dedup();
-    all
 }
 
 /// Returns the stored data that services can no longer find or read after a change of topology.

@@ -24,6 +24,7 @@ pub use super::gates::{Gate, GateRule, gates};
 pub use super::indexes::{may_use_index, uses_index};
 pub use super::job_servers::{AwaitedServer, awaited_servers};
 pub use super::outline::Outline;
+pub use super::passwords::{InitialPassword, initial_passwords, password_scripts};
 pub use super::rounds::has_rounds;
 pub use super::shared_data::{DividedData, divided_data};
 pub use super::sites::{opened_sites, removed_sites};

@@ -23,6 +23,8 @@ write_records() {
             record_machine
             record_identities
             forget_restores
+            forget_earlier_secrets
+            forget_passwords_of_containers
             # An installation under this lock has kept them, except for those of the jobs that ran after it.
             if [[ ! -e $HERE.installed || -n $INSTALLED_JOBS ]] || ! has_running_builds; then keep_running_builds; fi
             # An installation that has failed leaves none, although its services can recover.

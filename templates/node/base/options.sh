@@ -3,7 +3,7 @@
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
-WITH_PROGRESS='' STARTING_TWICE=''
+WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS=''
 # The action before `--then`, with its operands.
 EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
@@ -29,6 +29,7 @@ read_options() { # ARGUMENTS
         --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
         --keep) KEPT+=" ${2-}" && shift ;;
         --leave) LEFT+=" ${2-}" && shift ;;
+        --earlier) RESTORED_SECRETS+=" ${2-}" && shift ;;
         --copy) COPY=${2-} && shift ;;
         --found) START=found ;;
         --rejoin) START=rejoin RESTORING=yes ;;

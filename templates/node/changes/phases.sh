@@ -113,12 +113,16 @@ change_services() {
 
 # It ends the run if a service does not become healthy.
 await_services() {
+    local told refused_login=''
     finish_unless_replacing
     forget_stopped_users
     remove_secret_files
+    # Its clients need the password to become healthy. If the server itself fails, its log is the better explanation.
+    finish_database_passwords || refused_login=$told
     restart_broken
     # shellcheck disable=SC2086
     wait_until_healthy $PROCESSES $names
+    if [ -n "$refused_login" ] && refuses database-password; then die "$refused_login"$'\n''To go on in spite of this, add: --accept database-password'; fi
     # The unit that has replaced the last container can need a moment to end.
     mark_finished
 }

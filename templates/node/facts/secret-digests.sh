@@ -20,9 +20,16 @@ report_installed_secrets() {
     report_secret_digests $(sed -n 's/^\([A-Za-z0-9_]*\)=.*/\1/p' "$ETC/secrets.env.example" 2>/dev/null)
 }
 
+# Prints the secrets of which the installed databases and backups have a copy. A service that moves away takes that copy along.
+stored_secrets() {
+    grep -Eohs '[{][{] secret [A-Za-z0-9_]+|^BACKUP_PASSWORD[A-Za-z0-9_]*' "$ETC"/passwords/*/*.template "$ETC/secrets.env.example" | sed 's/.* //'
+}
+
 report_new_secrets() {
     local name
-    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"}
+    # shellcheck disable=SC2046 # names of secrets
+    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"} $(stored_secrets)
+    for name in $(unfinished_secrets); do report_text unfinished-secrets "$name"; done
     for name in "${!REPLACED_VALUES[@]}"; do
         if is_former_value "$name"; then report_text reverted-secrets "$name"; fi
     done

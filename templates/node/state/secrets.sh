@@ -1,5 +1,5 @@
 # --- secrets ---------------------------------------------------------------------------------------------------------
-# Owns secrets.env, and the digests of its former values.
+# Owns secrets.env, its values from before an unfinished deployment, and the digests of its former values.
 
 # The files of host processes with their secrets, in memory until this script ends.
 FILLED_FILES=''
@@ -15,6 +15,9 @@ load_secrets() {
     if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
     for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
+    for name in $RESTORED_SECRETS; do
+        if [ -e "$EARLIER_SECRETS/$name" ]; then read_secrets "$EARLIER_SECRETS/$name"; fi
+    done
     if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
     for name in "${!earlier[@]}"; do
         if [ "${earlier[$name]}" != "${SECRET_VALUES[$name]}" ]; then REPLACED_VALUES[$name]=${earlier[$name]} && report_text changed-secrets "$name"; fi
@@ -40,9 +43,33 @@ install_secrets() {
     if ! secrets_change; then return; fi
     say "  put $SECRETS_FILE"
     report_text put "$SECRETS_FILE"
-    record_former_secrets
+    record_earlier_secrets
+    # After a rollback, the value that has failed is still the one that the user wants.
+    if [ -z "$RESTORED_SECRETS" ]; then record_former_secrets; fi
     write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
 }
+
+# A file for each secret that a deployment has begun to change, with its line from before. The end of a deployment removes them.
+EARLIER_SECRETS=$STATE/earlier-secrets
+
+record_earlier_secrets() {
+    local name FILLED
+    if [ -z "$HOLDER" ]; then return; fi
+    for name in "${!REPLACED_VALUES[@]}"; do
+        if [ -e "$EARLIER_SECRETS/$name" ]; then continue; fi
+        FILLED=$name= && encode quoted "${REPLACED_VALUES[$name]}"
+        write_private "$EARLIER_SECRETS/$name" "$FILLED"
+    done
+}
+
+unfinished_secrets() {
+    local path
+    for path in "$EARLIER_SECRETS"/*; do
+        if [[ -e $path && $path != *.new ]]; then echo "${path##*/}"; fi
+    done
+}
+
+forget_earlier_secrets() { if [ -e "$EARLIER_SECRETS" ]; then change rm -rf "$EARLIER_SECRETS" && change sync "$STATE"; fi; }
 
 # NAME SALT DIGEST for each replaced value, newest first.
 FORMER_SECRETS=$STATE/former-secrets

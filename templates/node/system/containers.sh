@@ -76,6 +76,11 @@ read_addresses() {
         sed -n 's|^/||p' | sort -u
 }
 
+# Prints nothing for a container in the network of its node.
+address_of_container() { # CONTAINER
+    print_from_docker inspect --type=container -f '{{range .NetworkSettings.Networks}}{{with index . "IPAddress"}}{{println .}}{{end}}{{end}}' "$1" | head -n 1
+}
+
 has_anonymous_volume() { facts_of "$1" && [[ "${FACT[volumes]} " =~ \ [0-9a-f]{64}\  ]]; } # CONTAINER
 
 anonymous_volumes() { # CONTAINER

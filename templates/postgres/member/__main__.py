@@ -20,6 +20,7 @@ import fence
 import lead
 import locales
 import monitor
+import password
 import recovery
 import report
 import room
@@ -85,6 +86,8 @@ def perform(words: list[str]) -> None:
             archive.forget_vanished()
         case ["check"]:
             recovery.check()
+        case ["password", "check" | "add" | "retire" as action]:
+            password.perform(action)
         case ["spans"]:
             list_spans()
         case ["close-archive"]:

@@ -240,7 +240,7 @@ exceptions:
     Document.environments: each other key is also tried in an environment
     NodeMesh.kind: it has only one value
     Build BuildSecret: only `deploy` builds, and no rendered file depends on the source; `build.rs` tests each key
-    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductMembers ProductSetting
+    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductMembers ProductPasswords ProductSetting
     : they are facts about a program, which apply by the settings of a service; `products/needs.rs` tests each column
   # The walk does not try these where a file lacks them.
   places:

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rancher_topology::Topology;
 use rancher_topology::topology::Sources;
 
+use super::stored_secrets;
 use super::balancers::Balancers;
 use super::execute::{Confirm, NodesKind, Outcome, Session, aws, open_firewalls};
 use super::history::{Deployment, Version};
@@ -94,7 +95,7 @@ impl<'t> Cluster<'t> {
         let has_failed = report.result == End::Failed && !report.lacks_certificates && !report.lacks_record;
         if options.rollback_on_failure && has_failed && outcome.has_changed_nodes(&report.plan.tasks) {
             report.can_roll_back = false;
-            if let Err(error) = self.undo(version, &outcome, options, &mut report) {
+            if let Err(error) = self.undo(version, secrets, &outcome, options, &mut report) {
                 report.errors.push(format!("Nothing was rolled back: {error}"));
             }
         }
@@ -116,7 +117,8 @@ impl<'t> Cluster<'t> {
         Earlier::choose(self.topology, &machines, &newest_history(&machines), number, sources, templates)
     }
 
-    /// Installs an earlier version. It runs no job, and keeps the data and the secrets.
+    /// Installs an earlier version. It keeps the data and the secrets, except for the passwords of databases and backups
+    /// that an unfinished deployment has changed.
     ///
     /// # Errors
     /// As for [`Cluster::deploy`].
@@ -125,6 +127,16 @@ impl<'t> Cluster<'t> {
         earlier: &Earlier,
         options: &Options,
         confirm: impl Fn(&Plan) -> Result<bool, Error>,
+    ) -> Result<Report, Error> {
+        self.roll_back_with(earlier, &Secrets::default(), options, &confirm)
+    }
+
+    fn roll_back_with(
+        &self,
+        earlier: &Earlier,
+        secrets: &Secrets,
+        options: &Options,
+        confirm: &Confirm<'_>,
     ) -> Result<Report, Error> {
         let options = Earlier::options(options);
         options.check(&earlier.version.topology)?;
@@ -135,7 +147,7 @@ impl<'t> Cluster<'t> {
         {
             rollback.notes.push("Terraform has applied another version, so a replaced node may not come up with this one. Render and apply the earlier file soon".to_owned());
         }
-        Ok(self.run(&earlier.version, &Secrets::default(), &request, &options, &confirm)?.0)
+        Ok(self.run(&earlier.version, secrets, &request, &options, confirm)?.0)
     }
 
     /// Reboots nodes, restarts a service or removes the cluster. `version` has to run, unless a rollback has replaced it.
@@ -263,6 +275,7 @@ impl<'t> Cluster<'t> {
     fn undo(
         &self,
         failed: &Version,
+        secrets: &Secrets,
         outcome: &Outcome,
         options: &Options,
         report: &mut Report,
@@ -273,13 +286,15 @@ impl<'t> Cluster<'t> {
         let mut options =
             Options { adopt: Vec::new(), save_survey: None, take_lock: false, ..options.clone() };
         options.skip.retain(|name| earlier.version.topology.node_named(name).is_some());
-        let mut rollback = self.roll_back(&earlier, &options, |_| Ok(true))?;
+        // The user has changed these in their databases, so the clients that the deployment has not reached need them too.
+        let secrets = secrets.only(&stored_secrets::changed_by_hand(&failed.topology));
+        let mut rollback = self.roll_back_with(&earlier, &secrets, &options, &|_| Ok(true))?;
 
         // The failure can have been the loss of a node. The other nodes go back without it.
         if let Some(silent_nodes) = nodes_to_skip(&rollback.plan) {
             options.skip.extend(silent_nodes.iter().cloned());
             report.not_restored = silent_nodes;
-            rollback = self.roll_back(&earlier, &options, |_| Ok(true))?;
+            rollback = self.roll_back_with(&earlier, &secrets, &options, &|_| Ok(true))?;
         }
         report.rollback = Some(Box::new(rollback));
         Ok(())
@@ -314,7 +329,7 @@ impl<'t> Cluster<'t> {
             }
         };
         let holder = if options.dry_run { None } else { Some(holder::own()) };
-        let nodes = &Installer::new(connection, holder, request.installer_options(options));
+        let nodes = &Installer::new(connection, holder, request.installer_options(options, &version.topology));
         let notice = |text: &str| progress.notice(text);
         // This waits for new nodes, so it comes before the question to the load balancers.
         let bucket = match connection.systems_manager() {

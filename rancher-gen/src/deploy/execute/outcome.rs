@@ -12,6 +12,7 @@ use crate::deploy::plan::Schedule;
 use crate::deploy::report::{End, Report, State, Task};
 use crate::deploy::step::move_data::{DataMove, place};
 use crate::deploy::step::{Errors, Stage, StepEffect, StepResults};
+use crate::deploy::stored_secrets;
 use crate::deploy::survey::{Survey, differences};
 
 pub(in crate::deploy) struct Outcome {
@@ -99,8 +100,9 @@ impl Outcome {
         }
 
         let mut nodes_by_secret = BTreeMap::<String, BTreeSet<&str>>::new();
+        let restored = stored_secrets::changed_by_deploy(topology);
         for node in nodes_with_secrets {
-            for name in &self.survey.of(node).pending.changed_secrets {
+            for name in self.survey.of(node).pending.changed_secrets.iter().filter(|name| !restored.contains(*name)) {
                 nodes_by_secret
                     .entry(differences::secret(topology, name))
                     .or_default()

@@ -4,6 +4,8 @@ mod advice;
 mod consent;
 #[cfg(test)]
 pub(super) mod generated;
+#[cfg(test)]
+mod one_risk;
 mod table;
 
 use std::fmt;

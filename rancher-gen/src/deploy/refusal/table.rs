@@ -162,6 +162,11 @@ refusals! {
         cause: "A restore would also deploy other images than the last healthy ones.",
         acceptance: Acceptance::Planner("a restore also deploys images that have not been healthy in this cluster")
     },
+    UndoImage {
+        id: "undo-image",
+        cause: "`restore --undo` would start another image than the one that has written the earlier data.",
+        acceptance: Acceptance::Planner("an image starts on data that another image has written")
+    },
     OtherBuild {
         id: "other-build",
         cause: "The nodes cannot all get [one build](#images) of an image.",
@@ -244,8 +249,28 @@ refusals! {
     },
     BackupPassword {
         id: "backup-password",
-        cause: "A new password does not open the backups.",
+        cause: "The backups or the archive cannot get a [new password](../operation/backups.md#change-the-password).",
         acceptance: Acceptance::Node("the nodes get a password that does not open the backups")
+    },
+    BackupLogin {
+        id: "backup-login",
+        cause: "A new key does not open the storage of the backups.",
+        acceptance: Acceptance::Node("the nodes get a key that does not open the storage of the backups")
+    },
+    SharedBackups {
+        id: "shared-backups",
+        cause: "Backups would get a new password while another cluster, such as a [clone](#machines), uses them.",
+        acceptance: Acceptance::Node("another cluster can no longer open the backups")
+    },
+    DatabasePassword {
+        id: "database-password",
+        cause: "A container cannot be given a [new password](../configuration/secrets.md#the-password-of-a-database).",
+        acceptance: Acceptance::Node("clients get a password that their database may not have")
+    },
+    SplitPassword {
+        id: "split-password",
+        cause: "The password of a database or of backups would change while its service moves, or while the nodes have different values.",
+        acceptance: Acceptance::Nothing
     },
     DockerRules {
         id: "docker-rules",

@@ -14,7 +14,7 @@ pub struct Task {
     /// The name of the node, or `(local)` for the machine that runs the deployment.
     pub node: String,
     /// `build`, `ship`, `pull`, `close-sites`, `open-firewall`, `mesh`, `members`, `move-data`, `stand-in`, `drain`, `install`, `run-job`, `restart`,
-    /// `reboot`, `restore`, `start-copy`, `uninstall`, `open-sites`, `restrict-logins`, `kubernetes` or `order-certificates`.
+    /// `reboot`, `restore`, `start-copy`, `uninstall`, `open-sites`, `restrict-logins`, `change-passwords`, `kubernetes` or `order-certificates`.
     pub action: &'static str,
     /// Its effects, for people.
     pub description: String,

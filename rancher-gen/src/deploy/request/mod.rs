@@ -5,10 +5,13 @@ mod options;
 mod point_in_time;
 mod source;
 
+use std::collections::BTreeSet;
+
 use rancher_topology::Topology;
 use rancher_topology::topology::Backup;
 use serde::{Deserialize, Serialize};
 
+use super::stored_secrets::changed_by_deploy;
 use super::refusal::{Consent, Refusal};
 pub(super) use maintenance::database;
 pub use maintenance::{DatabaseCopy, Maintenance, Promotion, Reboot};
@@ -202,7 +205,8 @@ impl Request {
     }
 
     /// Returns the options that each call of `install.sh` gets.
-    pub(super) fn installer_options(&self, options: &Options) -> Vec<String> {
+    pub(super) fn installer_options(&self, options: &Options, topology: &Topology) -> Vec<String> {
+        let restored_secrets = if self.is_rollback() { changed_by_deploy(topology) } else { BTreeSet::new() };
         let mut words = Vec::new();
         if let Some(mode) = &options.mode {
             words.extend(["--mode", mode]);
@@ -225,6 +229,9 @@ impl Request {
         }
         if self.is_rollback() {
             words.push("--skip-jobs");
+        }
+        for secret in &restored_secrets {
+            words.extend(["--earlier", secret]);
         }
         if self.kubernetes_snapshot().is_some() {
             words.push("--restoring");

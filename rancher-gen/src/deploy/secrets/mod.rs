@@ -140,6 +140,12 @@ impl Secrets {
         Ok(())
     }
 
+    pub(super) fn only(&self, names: &BTreeSet<String>) -> Self {
+        let mut values = self.values.clone();
+        values.retain(|name, _| names.contains(name));
+        Self { values, is_for_builds: self.is_for_builds, ..Self::default() }
+    }
+
     pub(super) fn lines_for_other_storage(&self) -> &str {
         &self.other_storage
     }

@@ -18,6 +18,7 @@ pub(super) mod mesh;
 pub(super) mod move_data;
 pub(super) mod open_firewall;
 pub(super) mod order_certificates;
+pub(super) mod passwords;
 mod peers;
 pub(super) mod pull;
 pub(super) mod reboot;

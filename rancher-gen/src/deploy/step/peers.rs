@@ -5,10 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
-use rancher_topology::topology::NodeId;
+use rancher_topology::topology::{Backups, NodeId};
 
 use super::{Errors, ServiceChange, StepContext, at_once};
+use crate::deploy::stored_secrets;
 use crate::deploy::survey::risk::{Down, at_risk, down_on, refusal};
+use crate::output::compose;
 use crate::remote::{on_all, service_of};
 
 pub(super) fn check(
@@ -50,6 +52,7 @@ fn check_node(
     let mut down = down_elsewhere(context, node, &services, reports);
     down.retain(|down| {
         !context.survey.can_do_without(down, context.topology, context.options, node, changes)
+            && !waits_for_password(context, down)
     });
     if down.is_empty() {
         return Ok(());
@@ -64,6 +67,19 @@ fn check_node(
         return Ok(());
     }
     Err(vec![refusal(&[name], &risks, context.options).to_string()])
+}
+
+/// True for a client that its database refuses until it is replaced too. The plan has announced that.
+fn waits_for_password(context: &StepContext<'_>, down: &Down) -> bool {
+    let topology = context.topology;
+    let mut instances = topology.instances_on(down.node).to_vec();
+    instances.retain(|instance| topology[topology[*instance].service].name.as_str() == down.service);
+    let passwords = stored_secrets::changed_by_deploy(topology);
+    let changed = &context.survey.of(down.node).pending.changed_secrets;
+    // A member of a database reads the password of its archive, and does not fail for it.
+    compose::secrets_of(topology, &instances).iter().map(ToString::to_string).any(|secret| {
+        changed.contains(&secret) && passwords.contains(&secret) && !secret.starts_with(Backups::PASSWORD)
+    })
 }
 
 /// Asks the other nodes of some services, and returns where these services are down.

@@ -5,9 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
 
+use super::Survey;
 use crate::answers::failure::words::listed;
 use crate::deploy::history::short;
 use crate::remote::protocol::state::NodeState;
+
+impl Survey {
+    /// True if a secret gets another value on a node, in this deployment or in an unfinished one.
+    pub(in crate::deploy) fn is_changing(&self, secret: &str) -> bool {
+        self.members().any(|(_, machine)| {
+            machine.pending.changed_secrets.iter().chain(&machine.pending.unfinished_secrets).any(|name| name == secret)
+        })
+    }
+}
 
 /// The names of nodes, by a value.
 type NodesByValue<'s> = BTreeMap<&'s str, BTreeSet<&'s str>>;

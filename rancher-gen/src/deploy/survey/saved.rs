@@ -139,6 +139,7 @@ fn drop_withheld_names(machine: &mut Machine, withheld: &BTreeSet<String>) {
     machine.state.notes.retain(|note| !names_any(note, withheld));
     machine.pending.changed_secrets.retain(|name| !withheld.contains(name));
     machine.pending.reverted_secrets.retain(|name| !withheld.contains(name));
+    machine.pending.unfinished_secrets.retain(|name| !withheld.contains(name));
     if let Some(Problem::Failed(failure)) = &mut machine.problem {
         drop_withheld_names_of_failure(failure, withheld);
     }

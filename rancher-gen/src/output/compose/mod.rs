@@ -235,7 +235,7 @@ pub fn secrets(topology: &Topology, node: NodeId) -> Vec<Name> {
     names
 }
 
-pub(super) fn secrets_of(topology: &Topology, instances: &[InstanceId]) -> Vec<Name> {
+pub(crate) fn secrets_of(topology: &Topology, instances: &[InstanceId]) -> Vec<Name> {
     let services = instances.iter().map(|instance| &topology[topology[*instance].service]);
     let mut names: Vec<_> = services.flat_map(Service::secrets).cloned().collect();
     names.sort_unstable();

@@ -32,6 +32,7 @@ const MODULES: [&str; 20] = [
     "locales",
     "monitor",
     "node",
+    "password",
     "positions",
     "recovery",
     "report",
@@ -41,6 +42,7 @@ const MODULES: [&str; 20] = [
     "spans",
     "standalone",
     "store",
+    "upload",
 ];
 
 /// A file of a part of a database. A change of it restarts nothing.

@@ -12,6 +12,7 @@ mod engine;
 mod kubernetes;
 mod members;
 mod mesh;
+mod passwords;
 mod ports;
 mod process;
 pub(super) mod updates;
@@ -226,6 +227,7 @@ impl Output for Install {
         certificates::render_list(topology, node, out)?;
         super::held::render_list(topology, node, out)?;
         jobs::render_lists(cx, node, out)?;
+        passwords::render(topology, node, out)?;
         ports::render_list(topology, node, out)?;
         volumes::render_list(topology, node, out)?;
         updates::render(topology, node, out)?;

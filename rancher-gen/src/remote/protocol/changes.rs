@@ -35,6 +35,14 @@ pub(crate) struct PendingChanges {
     pub(crate) changed_secrets: Vec<String>,
     /// The changed secrets that get a value that they had before.
     pub(crate) reverted_secrets: Vec<String>,
+    /// The secrets that an unfinished deployment has begun to change.
+    pub(crate) unfinished_secrets: Vec<String>,
+    /// The running containers that keep another password than the new folder has.
+    pub(crate) database_passwords: Vec<String>,
+    /// The services whose backups get a new password.
+    pub(crate) backup_passwords: Vec<String>,
+    /// The services whose backups then open with a second password too.
+    pub(crate) former_backup_passwords: Vec<String>,
     /// The data folders of the new version that are missing or have no files.
     pub(crate) empty_data: Vec<String>,
     /// The second ports of sites that the new folder has, for its own containers or for its proxy.

@@ -19,6 +19,7 @@ pub(crate) mod maintenance;
 pub(crate) mod members;
 pub(crate) mod mesh;
 pub(crate) mod moves;
+pub(crate) mod passwords;
 pub(crate) mod records;
 pub(crate) mod reports;
 pub(crate) mod state;

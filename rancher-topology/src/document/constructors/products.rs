@@ -20,8 +20,8 @@ constructor! {
     /// ```
     Product(title: Text) {title: title}
     database roles ports quorum majority_when voters active_passive active_passive_roles replication sizes data user
-    announce peers settings member_names sysctls ulimits shm_size files initial_secrets ready active backup members versions
-    restart_warning cold_start notes unchecked sources recognition
+    announce peers settings member_names sysctls ulimits shm_size files initial_secrets passwords ready active backup members
+    versions restart_warning cold_start notes unchecked sources recognition
 }
 
 constructor! {

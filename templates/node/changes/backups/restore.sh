@@ -80,12 +80,6 @@ search_backups() { # SERVICE
     report_string unreadable "$(printf %s "$told" | without_secrets | grep -v '^Is there a repository' | head -n 3)"
 }
 
-# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
-lacks_repository() { # MESSAGES of restic
-    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
-    [[ $1 =~ $pattern ]]
-}
-
 report_backups() { # SERVICE LIST
     local time id data bytes cluster term number node machine fields
     while read -r time id data bytes _ _ cluster term number node machine _; do
@@ -207,23 +201,5 @@ refuse_unfinished_restores() {
     for service in $(unfinished_restores); do
         is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
         end_restore "$service"
-    done
-}
-
-# The node can have the only copy of the password that the repositories know.
-backups_stay_readable() {
-    local service password
-    if [ -z "${REPLACED_VALUES[*]-}" ]; then return; fi
-    for service in $(services_with last); do
-        [ -e "$HERE/backups/$service" ] || continue
-        password=BACKUP_PASSWORD$(backup_setting "$HERE" "$service" SECRET_SUFFIX)
-        [ -n "${REPLACED_VALUES[$password]-}" ] || continue
-        if [ -n "$(backup_setting "$ETC" "$service" HAS_ARCHIVE 2>/dev/null)" ] && refuses backup-password; then
-            die "the archive of $service cannot get a new $password, and nothing was changed. To begin a new archive, move its folder in the storage away, and add: --accept backup-password"
-        fi
-        if run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
-        refuses backup-password || continue
-        die "the new $password does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
-To replace the password anyway, add: --accept backup-password"
     done
 }

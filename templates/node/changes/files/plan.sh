@@ -7,7 +7,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/passwords/*/* "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -141,11 +141,9 @@ plan() {
     plan_removals
     find_planned_units
     if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
-        if has_empty_list; then
-            die "the list of installed files in $STATE is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
-        fi
         echo "install.sh: these files were edited, or existed before, and nothing was changed:" >&2
         printf '  %s\n' "${KEEP[@]}" >&2 # never empty
+        if has_empty_list; then echo "the list of installed files in $STATE is empty: a full disk did that to earlier versions. So most of them may have no edit" >&2; fi
         die "look at them, then run it again with --accept edited-files to replace them"
     fi
     if dropped "$FIREWALL" && refuses firewall-removal; then

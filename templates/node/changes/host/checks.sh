@@ -51,7 +51,7 @@ needed() {
     fi
     secrets_are_there
     alert_urls_are_valid
-    backups_stay_readable
+    stored_passwords_can_change
     certificates_are_valid
     lego_is_usable
     files_are_there

@@ -57,7 +57,7 @@ check_container_firewall() {
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
         lines+=$'\n'"  $(describe_undeclared 'has tried to reach' "$service" "$entry" "$destination")"
-    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+    done < <(undeclared_connections "$HERE")
     if [ -n "$lines" ] && refuses undeclared-traffic; then
         die "nothing was changed, because \`container-firewall: enforce\` would block connections that containers have tried:$lines"$'\n'"To block them: --accept undeclared-traffic"
     fi

@@ -79,6 +79,7 @@ install_job() { # JOB
     put_staged ${own[@]+"${own[@]}"}
     # The services of the record still run.
     if [ -n "$has_record" ]; then renew_record; fi
+    record_earlier_secrets
     install_job_secrets "$1"
     create_folders
     give_volumes "$1"

@@ -22,7 +22,8 @@ pub(in crate::deploy::plan) fn reruns(
 ) -> Vec<String> {
     let PlanInput { topology, request, .. } = input;
     if request.is_rollback() {
-        return Vec::new();
+        let jobs = one_time_jobs(topology).filter(|job| sets_new_password(input, *job));
+        return jobs.map(|job| topology[job].name.to_string()).collect();
     }
     let restored: Vec<ServiceId> =
         request.restored_backups(topology).iter().map(|backup| backup.service).collect();
@@ -44,8 +45,12 @@ pub(in crate::deploy::plan) fn reruns(
 /// True for the job of a database if the password of a user changes.
 pub(super) fn sets_new_password(input: PlanInput<'_>, job: ServiceId) -> bool {
     let Some(cluster) = input.topology.database_cluster_of(job) else { return false };
-    let mut changed = input.survey.members().flat_map(|(_, machine)| &machine.pending.changed_secrets);
-    changed.any(|secret| cluster.users.iter().any(|user| user.password.as_str() == secret))
+    let earlier = input.survey.earlier.iter().flat_map(|old| &old.database_clusters);
+    let earlier_users: Vec<_> = earlier.filter(|old| old.name == cluster.name).flat_map(|old| &old.users).collect();
+    cluster.users.iter().any(|user| {
+        input.survey.is_changing(&user.password)
+            || earlier_users.iter().any(|old| old.name == user.name && old.password != user.password)
+    })
 }
 
 /// Returns each job with the nodes on which it has to run.

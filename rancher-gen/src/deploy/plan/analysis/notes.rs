@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
 use rancher_topology::rollout::initial_secrets;
+use rancher_topology::rollout::planning::password_scripts;
 use rancher_topology::topology::Service;
 
 use super::certificates;
@@ -188,7 +189,13 @@ fn add_secrets(input: PlanInput<'_>, plan: &mut Plan) {
     let withheld = topology.withheld_secrets();
     changed.retain(|name| !withheld.iter().any(|secret| secret.as_str() == *name));
     if !changed.is_empty() {
-        plan.notes.push(format!("these secrets get a new value: {}", listed(&Vec::from_iter(changed))));
+        let names = listed(&Vec::from_iter(changed));
+        if input.request.is_rollback() && !reverted.is_empty() {
+            plan.notes.push(format!("these secrets go back to their values from before the failure: {names}"));
+            reverted.clear();
+        } else {
+            plan.notes.push(format!("these secrets get a new value: {names}"));
+        }
     }
     for name in reverted {
         plan.warnings.push(format!(
@@ -199,10 +206,10 @@ fn add_secrets(input: PlanInput<'_>, plan: &mut Plan) {
     plan.warnings.extend(differences::secrets(topology, &states));
 }
 
-/// Names the new passwords of databases that keep their first one.
+/// Names the new passwords of databases that keep their first one, and that no step can change.
 fn add_passwords(input: PlanInput<'_>, plan: &mut Plan) {
     let PlanInput { topology, survey, .. } = input;
-    for id in topology.service_ids() {
+    for id in topology.service_ids().filter(|id| password_scripts(topology, *id).is_none()) {
         let service = &topology[id];
         for secret in initial_secrets(topology, id) {
             if gets_new_value(survey, service, &secret)

@@ -82,7 +82,7 @@ impl<'a> Restoration<'a> {
                 };
                 if folder.image.is_empty()
                     || folder.image == service.image
-                    || options.accepts(Refusal::OtherImage)
+                    || options.accepts(Refusal::UndoImage)
                 {
                     return None;
                 }
@@ -91,7 +91,7 @@ impl<'a> Restoration<'a> {
                     folder.image, folder.path, service.image
                 );
                 Some(
-                    Obstacle::new(Refusal::OtherImage, reason)
+                    Obstacle::new(Refusal::UndoImage, reason)
                         .unless_accepted("If this one can read that data"),
                 )
             }

@@ -2,7 +2,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, logins, members, mesh, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, logins, members, mesh, passwords, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -26,6 +26,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     // A snapshot has to precede an upgrade, and an empty machine cannot join while Kubernetes knows its predecessor.
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
+    // The first new container or job already logs in with the new values.
+    passwords::change(&rollout, schedule);
+
     // A job runs after its servers are installed, and before the services that wait for it.
     installations::install_nodes_and_run_jobs(&mut rollout, schedule);
 
@@ -38,6 +41,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     // No old container is left that a new visitor could meet.
     sites::open(input, &gated_proxies, schedule);
+
+    // Each node has the new password by now.
+    passwords::retire(input, schedule);
 
     // The firewalls are confirmed by now, so a login that fails has only one possible cause.
     logins::restrict(input, schedule);

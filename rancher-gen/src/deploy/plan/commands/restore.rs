@@ -4,7 +4,7 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, restore, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, passwords, removals, restore, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 
@@ -21,6 +21,8 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     members::connect_and_prepare(&rollout, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
+    passwords::change(&rollout, schedule);
+
     // The data is in place before any installation could start a service on an empty folder.
     restore::replace_data(&mut rollout, schedule);
 
@@ -30,6 +32,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     removals::uninstall_former_nodes(&mut rollout, schedule);
     mesh::disconnect(input, schedule);
     sites::open(input, &gated_proxies, schedule);
+    passwords::retire(input, schedule);
 
     kubernetes::apply_charts(&rollout, schedule);
     certificates::order(input, schedule);

@@ -1,10 +1,10 @@
-//! `rollback`: installs a version that the nodes have recorded. It builds nothing, runs no job and moves no data.
+//! `rollback`: installs a version that the nodes have recorded. It builds nothing, runs no job of the user and moves no data.
 //!
 //! The phases that it shares with `deploy` have their order for the reasons that `deploy.rs` gives.
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, members, mesh, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, passwords, removals, sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::request::Rollback;
@@ -21,7 +21,10 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
     members::connect_and_prepare(&rollout, schedule);
     kubernetes::prepare_cluster(&mut rollout, schedule);
 
-    // No job is due, because the nodes were asked with `--skip-jobs`.
+    // The user may have kept only the password that has failed, so it still opens the backups afterwards.
+    passwords::change(&rollout, schedule);
+
+    // The nodes were asked with `--skip-jobs`. Only the job that sets the passwords of a database can be due.
     installations::install_nodes_and_run_jobs(&mut rollout, schedule);
     installations::restart_for_new_files(&rollout, schedule);
 

@@ -8,6 +8,7 @@ pub(super) mod kubernetes;
 pub(super) mod logins;
 pub(super) mod members;
 pub(super) mod mesh;
+pub(super) mod passwords;
 pub(super) mod removals;
 pub(super) mod restore;
 pub(super) mod sites;

@@ -105,7 +105,7 @@ pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, pl
     let name = &cluster.name;
     let mut earlier =
         input.survey.earlier.iter().flat_map(|old| &old.database_clusters).filter(|old| old.name == *name);
-    if input.request.is_rollback() {
+    if input.request.is_rollback() && !jobs::sets_new_password(input, cluster.setup) {
         if earlier
             .any(|old| settings_of(old) != settings_of(cluster) || *old.replication != *cluster.replication)
         {

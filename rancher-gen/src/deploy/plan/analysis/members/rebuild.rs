@@ -121,15 +121,16 @@ pub(super) fn renewals(
     }
     let mut steps = Vec::new();
     for member in writes.members.iter().filter(|member| !member.machine.is_skipped) {
-        if member.state.keeps_later_writes && !options.accepts(Refusal::LostWrites) {
+        if member.state.keeps_later_writes {
             let reason =
                 format!("{} has confirmed writes of {} that the leader lacks.", member.name(), cluster.name);
-            let advice = Advice::run("To see how to save them", AdviceEffect::Looks, "status", &[]);
-            plan.refuse(
-                Obstacle::new(Refusal::LostWrites, reason)
-                    .advising(advice)
-                    .unless_accepted("To set them aside"),
-            );
+            if options.accepts(Refusal::LostWrites) {
+                plan.warnings.push(format!("{reason} They are set aside."));
+            } else {
+                let advice = Advice::run("To see how to save them", AdviceEffect::Looks, "status", &[]);
+                let obstacle = Obstacle::new(Refusal::LostWrites, reason).advising(advice);
+                plan.refuse(obstacle.unless_accepted("To set them aside"));
+            }
         }
         if member.state.keeps_later_writes || member.state.needs_copy {
             steps.push(DatabaseStep::new(&member.machine.host, &cluster.name, DatabaseAction::Renew));

@@ -1,0 +1,30 @@
+//! The secrets of which a database or the storage of the backups keeps a copy.
+
+use std::collections::BTreeSet;
+
+use rancher_topology::Topology;
+use rancher_topology::rollout::initial_secrets;
+use rancher_topology::rollout::planning::password_scripts;
+use rancher_topology::topology::{Backups, ServiceId};
+
+/// Returns the secrets that the data or the backups of a service have a copy of.
+pub(super) fn of_service(topology: &Topology, id: ServiceId) -> Vec<String> {
+    let mut names: Vec<String> = initial_secrets(topology, id).iter().map(ToString::to_string).collect();
+    names.extend(topology.backup_of(id).map(|backup| backup.secret(Backups::PASSWORD)));
+    if let Some(cluster) = topology.database_with_server(id) {
+        names.extend(cluster.users.iter().map(|user| user.password.to_string()));
+    }
+    names
+}
+
+/// Returns the secrets with a copy that only the user can change.
+pub(super) fn changed_by_hand(topology: &Topology) -> BTreeSet<String> {
+    let services = topology.service_ids().filter(|id| password_scripts(topology, *id).is_none());
+    services.flat_map(|id| initial_secrets(topology, id)).map(|name| name.to_string()).collect()
+}
+
+/// Returns the secrets whose copies a deployment changes. A rollback can change them back, so it restores these and no others.
+pub(super) fn changed_by_deploy(topology: &Topology) -> BTreeSet<String> {
+    let all: BTreeSet<String> = topology.service_ids().flat_map(|id| of_service(topology, id)).collect();
+    &all - &changed_by_hand(topology)
+}
