@@ -287,11 +287,15 @@ fn init_warns_of_passwords_the_clock_and_updates() {
         ("docker", "[ $1 != version ] || echo 29.0.0"),
         ("ip", "[ $1 != -o ] || echo '2: eth0 inet 203.0.113.1/32'"),
         ("systemd-detect-virt", "false"),
-        ("sshd", "echo passwordauthentication $NEGLECTED"),
+        ("sshd", "echo PasswordAuthentication $NEGLECTED; echo KbdInteractiveAuthentication no"),
         ("timedatectl", "[ $NEGLECTED = no ] || echo NTPSynchronized=no"),
         (
             "apt-get",
             "[ $NEGLECTED = no ] || echo 'Inst libssl3 [1] (2 Debian-Security:13/stable-security [amd64])'",
+        ),
+        (
+            "apt-cache",
+            r"printf '%s\n' ' 500 mirror Packages' '     release a=stable-security' libssl3: '  Candidate: 2' '     2 500' '        500 mirror Packages'",
         ),
     ];
     for (program, script) in answers {

@@ -5,7 +5,7 @@ use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, valu
 
 /// Unit settings with the systemd version that introduced them. Source: systemd's NEWS. 0 means older than on any
 /// supported system (CentOS 7 has 219).
-const SINCE: [(&str, &str, u16); 45] = [
+const SINCE: [(&str, &str, u16); 46] = [
     ("Unit", "Description", 0),
     ("Unit", "Documentation", 0),
     ("Unit", "Wants", 0),
@@ -14,6 +14,7 @@ const SINCE: [(&str, &str, u16); 45] = [
     ("Unit", "Before", 0),
     ("Unit", "Conflicts", 0),
     ("Unit", "PartOf", 0),
+    ("Unit", "OnFailure", 0),
     ("Unit", "DefaultDependencies", 0),
     ("Unit", "AssertPathExists", 218),
     ("Unit", "StartLimitIntervalSec", 230),

@@ -2,6 +2,7 @@
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
+use crate::support::cluster::Cluster;
 
 /// In managed mode, `boss` starts `late` after a health check, in a separate unit. In static mode, a supervising unit
 /// runs `owner` and `guest`.
@@ -45,5 +46,61 @@ fn every_policy_survives_a_stop_a_restart_and_a_reboot() {
         cluster.off("n-1");
         cluster.on("n-1");
         cluster.wait_for("n-1", &running);
+    }
+}
+
+/// The folder behind the volume stands for a file server that comes up after the node.
+const LATE_VOLUME: &str = "\
+services:
+  web: {placement: n-1, image: 'lab/idle:1', volumes: 'uploads:/uploads', health: {probe: {command: ['true']}, interval: 1s}}
+  late: {placement: n-1, image: 'lab/idle:1', after: web}
+  other: {placement: n-1, image: 'lab/idle:1'}
+";
+
+#[test]
+fn a_start_that_fails_at_boot_is_repeated_for_what_nobody_has_stopped() {
+    const RUNNING: &str = "docker ps --format '{{.Names}}' | sort | xargs";
+    const RETRY: &str = "systemctl is-active rancher-gen-retry@person";
+    let mut pair = Pair::new(1);
+    let topology = format!("{}{LATE_VOLUME}", PAIR.split_once("services:").unwrap().0);
+    let install = pair.cluster.copy("n-1", &pair.render(&topology));
+    let cluster = &mut pair.cluster;
+    cluster.run(
+        "n-1",
+        "mkdir /srv/share && docker volume create -o type=none -o o=bind -o device=/srv/share uploads",
+    );
+    cluster.run("n-1", &format!("{install} --no-way-back"));
+    let boot_without_share = |cluster: &mut Cluster| {
+        cluster.run("n-1", "mv /srv/share /srv/away");
+        cluster.off("n-1");
+        cluster.on("n-1");
+        cluster.wait_for("n-1", RETRY);
+        cluster.run("n-1", &format!("! {RUNNING} | grep web"));
+    };
+    let is_complete = format!(
+        "[ \"$({RUNNING})\" = 'late other web' ] && systemctl is-active rancher-gen-person && ! {RETRY}"
+    );
+
+    boot_without_share(cluster);
+    cluster.run("n-1", "sleep 20; mv /srv/away /srv/share");
+    cluster.wait_for("n-1", &is_complete);
+
+    boot_without_share(cluster);
+    cluster.run("n-1", "sleep 3; docker stop other && mv /srv/away /srv/share");
+    cluster.wait_for("n-1", &format!("{RUNNING} | grep web"));
+    assert_eq!(cluster.run("n-1", &format!("sleep 20; {RUNNING}")), "late web");
+    cluster.run("n-1", "docker start other");
+    cluster.wait_for("n-1", &is_complete);
+
+    // A person stops the unit or Docker, or a restore stops the clients of a database.
+    boot_without_share(cluster);
+    for stop in [
+        "systemctl stop rancher-gen-person",
+        &format!("{install} --backup 'stop web'"),
+        "systemctl stop docker",
+    ] {
+        cluster.run("n-1", "! systemctl start rancher-gen-person");
+        cluster.wait_for("n-1", RETRY);
+        cluster.run("n-1", &format!("{stop} && ! {RETRY}"));
     }
 }

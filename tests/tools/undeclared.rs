@@ -72,7 +72,8 @@ impl Node {
     fn traffic(&self, command: &str) -> String {
         let folder = self.0.0.path();
         let mut bash = program("bash");
-        bash.args(["r/nodes/s1/iptables/traffic.sh", command])
+        bash.arg("r/nodes/s1/iptables/traffic.sh")
+            .args(command.split(' '))
             .current_dir(folder)
             .env("RANCHER_GEN_STATE", folder);
         run(bash.env("PATH", format!("{}:/usr/bin:/bin", folder.display())))
@@ -120,6 +121,39 @@ fn the_kernel_keeps_the_connections_of_a_service_that_is_not_installed_yet() {
     node.traffic("collect");
     node.declare("");
     assert_eq!(node.entries(), ["internet:587"]);
+}
+
+#[test]
+fn an_installation_forgets_only_what_the_earlier_version_has_declared() {
+    let node = Node::new();
+    let keep_list = || {
+        let folder = node.0.0.path();
+        fs::copy(folder.join("r/nodes/s1/iptables/traffic.list"), folder.join("former")).unwrap();
+    };
+    node.declare("queue");
+    keep_list();
+    node.declare("");
+    node.record(&["198.51.100.42,tcp:8001".to_owned(), "198.51.100.80,tcp:587".to_owned()]);
+    assert_eq!(node.entries(), ["internet:587", "queue:9001"]);
+    node.traffic("forget former");
+    assert_eq!(node.entries(), ["internet:587"]);
+
+    node.0.write("t.yaml", &SHOP.replace("  worker:", "  # worker:"));
+    node.0.run("render t.yaml --out r");
+    keep_list();
+    node.declare("");
+    node.traffic("forget former");
+    assert_eq!(node.entries(), ["internet:587"]);
+}
+
+#[test]
+fn the_former_address_of_a_service_needs_no_entry() {
+    let node = Node::new();
+    node.record(&["SEARCH,tcp:7700".to_owned()]);
+    node.traffic("collect");
+    node.0.write("t.yaml", &SHOP.replace("ENTRY", "").replace("  search:", "  # search:"));
+    node.0.run("render t.yaml --out r");
+    assert_eq!(node.entries(), [""; 0]);
 }
 
 #[test]

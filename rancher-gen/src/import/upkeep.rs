@@ -6,10 +6,10 @@ use crate::template::built_in_file;
 
 const QUESTIONS: &str = r#"
 export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
-if sshd_accepts_passwords; then echo passwords; fi
+if command -v sshd >/dev/null; then sshd_accepts_passwords; echo "passwords $?"; fi
 if has_unsynchronised_clock; then echo clock; fi
 set -o pipefail
-waiting_security_updates | sed 's/^/update /; s/ [^ ]*$//'
+waiting_security_updates | sed 's/^/update /'
 "#;
 
 /// Returns the warnings about a host, which has this name in the topology.
@@ -23,10 +23,15 @@ pub(super) fn warnings(remote: &Remote, node: &str) -> Vec<String> {
     };
     let answers = output.stdout;
     let mut warnings = Vec::new();
-    if answers.lines().any(|line| line == "passwords") {
+    if answers.lines().any(|line| line == "passwords 0") {
         warnings.push(format!(
             "{node}: sshd accepts passwords, and this file opens its port to the internet. `deploy` tries to turn them off, and \
              proves a login with your key"
+        ));
+    }
+    if answers.lines().any(|line| line == "passwords 2") {
+        warnings.push(format!(
+            "{node}: it is unknown whether sshd accepts passwords. To see why, run there: sshd -T"
         ));
     }
     if answers.lines().any(|line| line == "clock") {

@@ -91,6 +91,7 @@ restart_all() {
     wait_until_healthy $PROCESSES $STARTED_CONTAINERS
     forget_addresses
     end_stand_ins
+    forget_former_connections
     if [ -z "$HELD" ]; then keep_folder healthy; fi
     find_outdated
     record_restarts

@@ -38,12 +38,13 @@ restrict_logins() {
 }
 
 confirm_logins() {
+    local settings
+    # This comes first, so that the timer still ends a change that is of no use.
+    settings=$(sshd_settings) || die "$UNKNOWN_PASSWORDS"
+    if has_unconfirmed_logins && sshd_admits "$settings"; then die "$(describe_passwords '')"; fi
     stop_return_of_passwords
     has_unconfirmed_logins || die "too late: sshd has its earlier settings again"
     write_confirmed_logins
-    if sshd_accepts_passwords; then
-        say "  note: sshd still accepts passwords, because a line before the \`Include\` in $SSHD_CONFIG allows them. Remove it, and reload sshd"
-    fi
 }
 
 revert_logins() {

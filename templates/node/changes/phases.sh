@@ -133,6 +133,7 @@ settle_healthy_version() {
     end_stand_ins
     follow_sites
     prune_names
+    forget_former_connections
     remove_old_assets
     finish_kubernetes
     record_identities

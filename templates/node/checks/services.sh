@@ -91,7 +91,7 @@ report_acme() {
         if [[ $name == '*.'* ]]; then title="the wildcard certificate of ${name#??}"; fi
         if [ "$state" != valid ]; then
             problem domain "$name" "$title has the state $state"
-        elif [ -z "$problem" ] || ! grep -qs '^DNS_PROVIDER=' "${script%.sh}.conf"; then
+        elif [ -z "$problem" ] || [ -z "$(dns_provider_of "$script")" ]; then
             continue
         elif [[ $problem == 'an order has started'* ]]; then
             # An order through a DNS provider can take several rounds of the watcher.

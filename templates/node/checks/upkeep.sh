@@ -3,21 +3,39 @@
 # Automatic updates make a pending restart an alert, because no person has seen the update.
 
 check_upkeep() {
-    local port packages
+    local packages
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
-    if port=$(public_port_with_passwords); then
-        report_row problems upkeep passwords \
-            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` as the first lines of /etc/ssh/sshd_config, and reload sshd"
-    fi
+    check_passwords
     if has_unsynchronised_clock; then
         report_row problems upkeep clock "the clock is not synchronised, and certificates and backups depend on it. To see why, run there: timedatectl"
     fi
     mapfile -t packages < <(waiting_security_updates)
     if [ "${#packages[@]}" != 0 ]; then
         report_row problems upkeep updates \
-            "packages with a security update: ${#packages[@]}, such as ${packages[0]% *}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
+}
+
+# Without `ssh-keys-only`, passwords are the administrator's choice, unless the whole internet can try them.
+check_passwords() {
+    local settings port place='' users
+    command -v sshd >/dev/null || return 0
+    if ! settings=$(sshd_settings); then
+        if [ -n "$ALLOWS_ONLY_KEYS" ]; then report_row problems upkeep passwords "$UNKNOWN_PASSWORDS"; fi
+        return
+    fi
+    if port=$(public_port_of_sshd "$settings"); then place=" on port $port, which is open to the internet"; fi
+    if [ -z "$ALLOWS_ONLY_KEYS$place" ]; then return; fi
+    if sshd_admits "$settings"; then
+        report_row problems upkeep passwords "$(describe_passwords "$place")"
+        return
+    fi
+    users=$(users_with_exception "$settings" sshd_settings)
+    if [ -n "$users" ]; then
+        report_row problems upkeep passwords \
+            "sshd accepts the password of ${users//$'\n'/, }$place, because of a \`Match\` block in $(files_with_passwords match)"
+    fi
 }
 
 check_pending_restart() {
@@ -27,10 +45,10 @@ check_pending_restart() {
         alert_restart - 'an update needs a reboot' 'To reboot one node after another' --if-needed
     fi
     check_replaced_files alert_restart
-    if ! packages=$(held_security_updates); then
+    if ! packages=$(held_updates); then
         undecided restart held-updates
     elif [ -n "$packages" ]; then
-        alert_restart held-updates "security updates wait that would restart services: ${packages//$'\n'/, }" \
+        alert_restart held-updates "updates wait that can close security holes, and would restart services: ${packages//$'\n'/, }" \
             'To install them on one node after another' '--upgrade --if-needed'
     fi
 }

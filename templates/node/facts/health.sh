@@ -145,6 +145,7 @@ report_health() {
         if [ "$SAVES" = no ]; then WHY='it cannot save, and a restart would lose its latest writes'; fi
         service_problem "$name" "$WHY"
         if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
+        if [ "$ACTION" = inspect ] && was_stopped_by_hand "$name"; then report_text stopped-by-hand "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
@@ -163,6 +164,10 @@ advise_on_container() { # NAME, with the WHY of its health
 
 # After a crash, Docker would start such a container again.
 was_stopped_by_hand() { # NAME, with the WHY of its health
+    if is_process "$1"; then
+        [[ $WHY == *' is inactive' ]]
+        return
+    fi
     [[ $WHY =~ ^it\ ended\ with\ exit\ code\ [0-9]+$ ]] && facts_of "$1" && [[ ${FACT[policy]} == always || ${FACT[policy]} == unless-stopped ]]
 }
 

@@ -10,17 +10,18 @@ wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates;
 
 has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
 
-# Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
-held_security_updates() {
+# Prints the packages with an update that the automatic updates leave out. Fails if apt cannot tell.
+# Each update from the distribution counts, because a point release also closes holes that its security archive never had.
+held_updates() {
     local packages package version
     if ! packages=$(print_known_updates); then
-        packages=$(waiting_security_updates) || return 1
+        packages=$(waiting_updates '-security|[ ,]o=(debian|ubuntu)(,|$)') || return 1
         note_known_updates "$packages"
     fi
     while read -r package version; do
         # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
         if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(installed_engine)"[!0-9]* ]]; then echo "$package"; fi
-    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages")
+    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages") | uniq
 }
 
 TIMESYNCD=/lib/systemd/systemd-timesyncd

@@ -1,4 +1,4 @@
-# --- the known security updates --------------------------------------------------------------------------------------
+# --- the known updates -----------------------------------------------------------------------------------------------
 # Owns their cache. apt needs seconds for that list, and the watcher asks each minute.
 
 KNOWN_UPDATES=/run/rancher-gen-security-updates

@@ -45,13 +45,16 @@ ufw_blocks() {
     command -v ufw >/dev/null && status=$(ufw status verbose 2>/dev/null) && [[ $status == 'Status: active'* && $status != *'allow (incoming)'* ]]
 }
 
+# Matches that setting in daemon.json and among the options of dockerd, without quotes and spaces.
+NFTABLES_BACKEND='firewall-backend[:=]?nftables'
+
 # Docker can be told to leave iptables alone, or to use nftables.
 docker_uses_iptables() {
     local pid settings
     pid=$(property docker.service MainPID)
     if [ "${pid:-0}" = 0 ] || ! unit_is_active docker.service || [ ! -e /sys/class/net/docker0 ]; then return 1; fi
     settings=$(cat "/proc/$pid/cmdline" "$DAEMON" 2>/dev/null | tr -d '"[:space:]\0')
-    [[ ! $settings =~ iptables[:=](false|0)|firewall-backend[:=]?nftables|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
+    [[ ! $settings =~ iptables[:=](false|0)|$NFTABLES_BACKEND|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
 }
 
 # Containers of this node are left out as in Docker's own rules, because their answers would bypass the translation.
@@ -72,5 +75,11 @@ has_docker_rules() {
     [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]]
 }
 
-# No rule of another program can lift the drops of that backend.
-docker_uses_nftables() { grep -Eqs '"firewall-backend"[[:space:]]*:[[:space:]]*"nftables"' "$DAEMON"; }
+# No rule of another program can lift the drops of that backend. The settings tell what the next start of Docker uses.
+# The running Docker also knows a backend from a variable of its unit, or from another file.
+docker_uses_nftables() {
+    local settings
+    settings=$({ property docker.service ExecStart && cat "$DAEMON" 2>/dev/null; } | tr -d '"[:space:]')
+    if [[ $settings =~ $NFTABLES_BACKEND ]]; then return 0; fi
+    unit_is_active docker.service && try_docker info -f '{{json .}}' && [[ $ANSWER == *'"FirewallBackend":{"Driver":"nftables"'* ]]
+}

@@ -22,6 +22,9 @@ other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${H
 
 ACME=/etc/haproxy/acme.sh
 
+# Prints nothing for a proxy that proves its domains on port 80.
+dns_provider_of() { sed -n "s/^DNS_PROVIDER='\?\([^']*\).*/\1/p" "${1%.sh}.conf" 2>/dev/null; } # PATH of an acme.sh
+
 disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
 
 # The names of the secrets with URLs, which only a reporter of alerts has. The path of this folder's acme.sh, if it has one.

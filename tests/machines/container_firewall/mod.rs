@@ -162,6 +162,36 @@ fn rules_outlast_accidents(site: &mut Site) {
 }
 
 #[test]
+fn long_moves_renames_and_removals_leave_no_blocked_connection() {
+    let site = Site::new(System::Debian12, 2, "1");
+    // The client ignores SIGTERM, so it goes on trying under the new rules.
+    let with_server = |name: &str, node: &str, traffic_to: &str| {
+        format!(
+            "container-firewall: enforce\n{}
+  {name}: {{image: 'lab/web:1', stop-signal: SIGKILL, placement: {node}, listen: 80, health: /, publish: '8080:80'}}
+  client:
+    image: lab/web:1
+    placement: n-1
+    traffic-to: [{traffic_to}]
+    command: [/busybox, sh, -c, 'while :; do for host in {traffic_to}; do /busybox nc -w1 $host {port} -e /busybox true; done; /busybox sleep 0.2; done']
+",
+            site.file("1").trim_end(),
+            port = if node == "n-1" { 80 } else { 8080 }
+        )
+    };
+    site.cluster.deploy(&with_server("store", "n-1", "store"), "");
+    for file in [
+        with_server("cache", "n-1", "cache"),
+        with_server("cache", "n-2", "cache"),
+        with_server("cache", "n-2", ""),
+    ] {
+        site.cluster.deploy(&file, "--interrupt store --interrupt cache --interrupt client");
+        let status = site.cluster.ends_with(0, "status");
+        assert!(!status.contains("blocked"), "{status}");
+    }
+}
+
+#[test]
 fn long_watch_sends_a_blocked_connection_with_its_missing_line() {
     let site = Site::new(System::Debian12, 1, "1");
     let hook = site.cluster.webhook("10.50.1.70:8065");

@@ -1,5 +1,7 @@
 //! sshd, as a client with a password sees it.
 
+use std::fmt::Write as _;
+
 use super::{SERVER, server};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
@@ -59,7 +61,7 @@ fn passwords_end_only_after_a_proof_and_with_consent() {
     let options = "--user admin --accept password-users";
     assert_says(
         &cluster.deploy(&file, options),
-        "s1 still accepts passwords, because no login without them was proven",
+        "s1 still accepts passwords, because the change was not proven",
     );
     assert_eq!(takes_password(&cluster, "bert"), [true; 2]);
     cluster.run("s1", "rm -r /etc/systemd/system/ssh.service.d && systemctl daemon-reload");
@@ -74,13 +76,86 @@ fn passwords_end_only_after_a_proof_and_with_consent() {
     cluster.on("s1");
     assert_eq!(takes_password(&cluster, "bert"), [true; 2]);
 
-    assert_says(&cluster.deploy(&file, options), "on s1, bert can no longer log in");
+    let printed = cluster.deploy(&file, options);
+    assert_says(&printed, "on s1, bert can no longer log in");
+    assert_says(&printed, "turns off ssh passwords except for upload");
     cluster.off("s1");
     cluster.on("s1");
     assert_eq!(takes_password(&cluster, "bert"), [false; 2]);
     assert_eq!(takes_password(&cluster, "upload"), [true, false]);
     assert!(logs_in(&cluster, "anna", "publickey"));
     assert!(cluster.deploy(&file, "--user admin").starts_with("nothing to do"));
+    let warning = "sshd accepts the password of upload, because of a `Match` block in /etc/ssh/sshd_config";
+    assert_says(&cluster.ends_with(0, "status"), warning);
+}
+
+/// Each user has a password and a key, and then a command that runs in the home folder. The last field is true if that costs the login.
+const KINDS_OF_USERS: [(&str, &str, bool); 13] = [
+    ("plain", "true", false),
+    ("umask", "chmod -R g+w .ssh", false),
+    ("writable", "chmod o+w .", true),
+    ("unreadable", "chown root .ssh/*; chmod 600 .ssh/*", true),
+    ("damaged", "sed -i 's/AAAA..../AAAA/' .ssh/authorized_keys", true),
+    ("elsewhere", r#"sed -i 's/^/from="192.0.2.9" /' .ssh/authorized_keys"#, true),
+    ("expired", r#"sed -i 's/^/expiry-time="20200101" /' .ssh/authorized_keys"#, true),
+    (
+        "revoked",
+        "cp .ssh/authorized_keys /etc/ssh/revoked; block 'User revoked' 'RevokedKeys /etc/ssh/revoked'",
+        true,
+    ),
+    ("keyless", "block 'User keyless' 'PubkeyAuthentication no'", true),
+    ("algorithm", "block 'User algorithm' 'PubkeyAcceptedAlgorithms ecdsa-sha2-nistp521'", true),
+    ("code", r#"usermod -p '*' code; block 'Group code' "$CODE""#, true),
+    ("remote", r#"usermod -p '*' remote; block 'User remote Address 10.9.*,203.0.113.0/24' "$CODE""#, true),
+    (
+        "excepted",
+        r#"usermod -p '*' excepted; block 'User excepted' "$CODE" 'KbdInteractiveAuthentication yes'"#,
+        false,
+    ),
+];
+
+#[test]
+fn the_refusal_names_exactly_the_users_whom_sshd_then_rejects() {
+    let cluster = server();
+    let mut script = r#"set -e; CODE='AuthenticationMethods publickey,keyboard-interactive'
+        block() { printf '%s\n' "Match $1" "${@:2}" >>/etc/ssh/sshd_config; }
+        echo 'KbdInteractiveAuthentication yes' >/etc/ssh/sshd_config.d/60-codes.conf
+        echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-provider.conf
+        sed -i '1i auth sufficient pam_succeed_if.so quiet user in code:remote:excepted' /etc/pam.d/sshd
+        "#
+    .to_owned();
+    for (user, command, _) in KINDS_OF_USERS {
+        let _ = writeln!(
+            script,
+            "useradd -m {user}; echo {user}:correct-horse | chpasswd; cd ~{user}; cp -r /root/.ssh .; chown -R {user}: .; {command}"
+        );
+    }
+    cluster.run("s1", &(script + "systemctl reload ssh"));
+    let has_login = |user| logs_in(&cluster, user, "publickey,keyboard-interactive,password");
+    for (user, ..) in KINDS_OF_USERS {
+        eventually(user, || has_login(user));
+    }
+
+    // The provider's file comes before the drop-in, so no step could end the passwords.
+    let file = format!("{SERVER}{FILE}").replace("docker-26", "none");
+    assert!(!cluster.deploy(&file, "").contains("turns off ssh passwords"));
+    let warning = "sshd accepts passwords, because of /etc/ssh/sshd_config.d/00-provider.conf";
+    assert_says(&cluster.ends_with(0, "status"), warning);
+    cluster.run("s1", "cd /etc/ssh/sshd_config.d && mv 00-provider.conf 01-provider.conf");
+
+    let refusal = cluster.deploy_fails(&file, "", "could no longer log in");
+    assert_says(&refusal, "another user owns /home/writable or can write there");
+    cluster.deploy(&file, "--accept password-users");
+    let named = refusal.split_once("On s1,").unwrap().1.split_once("could").unwrap().0;
+    for (user, _, is_locked_out) in KINDS_OF_USERS {
+        assert_eq!(
+            (named.contains(user), !has_login(user)),
+            (is_locked_out, is_locked_out),
+            "{user}\n{refusal}"
+        );
+    }
+    println!("{refusal}");
+    assert!(!cluster.ends_with(0, "status").contains("sshd"));
 }
 
 /// Ubuntu starts sshd in this way.

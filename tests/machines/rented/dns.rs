@@ -51,13 +51,14 @@ const INTERNAL: &str = "198.51.100.253";
 
 /// Each zone with its records. Only the first one takes updates, and both roots keep BIND from asking any other server.
 const ZONES: [(&str, &str); 6] = [
-    ("example.com", "@ NS ns.test."),
+    // Its wildcard also answers for `_acme-challenge`, with a name in a zone that takes no updates.
+    ("example.com", "@ NS ns.test.\n* CNAME www.example.net.\nadmin-org TXT delegated"),
     // A zone at a provider that lego lacks. Its private site has no address.
     ("example.org", "@ NS ns.test.\n_acme-challenge.admin CNAME admin-org.example.com."),
     // A zone of somebody else.
     ("example.net", "@ NS ns.test.\nwww A 203.0.113.17"),
     ("root", "@ NS ns.test.\nns.test. A 198.51.100.250"),
-    ("internal", "@ NS internal.test.\n@ A 10.0.0.2"),
+    ("internal", "@ NS internal.test.\n@ A 10.0.0.2\n* CNAME www.example.net."),
     (
         "internal-root",
         "@ NS internal.test.\ninternal.test. A 198.51.100.253\nns.test. A 198.51.100.250\nwww.example.net. A 203.0.113.17",

@@ -224,6 +224,7 @@ DNS_SETTINGS=(SOME_SEQUENCE_INTERVAL=0)
 ask_haproxy() { :; }
 is_loaded() { true; }
 records() { echo 192.0.2.1; }
+LOOK_UP=true
 challenge() { printf 'head\ntest.%s' "$(thumbprint)"; }
 echo "DNS_SECRETS+=(SOME_TOKEN='first*token,second&token')" >~/secrets
 mkdir -p ~/fake && PATH=~/fake:$PATH && export ACCEPTS=--dns WORK && : >~/calls
@@ -253,6 +254,25 @@ fn a_dns_provider_gets_its_login_and_no_message_has_it() {
             ("SECRETS=~/none-secrets; issued; status", "*.a.test\tfailed\t-\t…secrets cannot be read…"),
             ("start; prepare; x509 $STORE/_.a.test.pem -ext subjectAltName", "…DNS:*.a.test"),
             ("records() { :; }; DOMAINS=private.test; issued; status", "private.test\tvalid…"),
+        ],
+    );
+}
+
+#[test]
+fn behind_a_wildcard_cname_the_own_zone_comes_first() {
+    let setup = r#"call_provider() { [[ ${DNS_SETTINGS[*]} == *DISABLE_CNAME_SUPPORT=true* ]] && way=own || way=cname; echo "$way" | tee -a ~/calls; [ $way = $WORKS ]; }
+        try() { : >~/calls; LOOK_UP="echo 192.0.2.1 STREAM $1" WORKS=$2 prove_by_dns _.a.test >~/log && echo proven; xargs <~/calls; }"#;
+    check(
+        &format!("{WITH_PROVIDER}{setup}\n"),
+        &[
+            ("try '$0' cname", "proven\ncname"),
+            ("try front.b.test own", "proven\nown"),
+            ("try front.b.test cname", "proven\nown cname"),
+            (
+                "try front.b.test none; cat ~/log",
+                "own cname\nin its own zone: own.\nBehind its CNAME record: cname",
+            ),
+            ("DNS_SETTINGS=(LEGO_DISABLE_CNAME_SUPPORT=false); try front.b.test own", "cname"),
         ],
     );
 }
@@ -309,6 +329,9 @@ fn the_installer_reads_the_providers_from_the_program() {
             ("try cloudflare exec desec", "…cannot use the DNS provider cloudflare…"),
             ("try hetzner exec hetzner", "…cannot use the DNS provider hetzner…"),
             ("try hetzner exec hetzner/internal/hetznerv1", "accepted"),
+            ("try dnsupdate exec rfc2136", "…cannot use the DNS provider dnsupdate…"),
+            ("try dnsupdate exec rfc2136 DNSUPDATE_NAMESERVER", "accepted"),
+            ("try linodev4 exec linode", "accepted"),
             ("try cloudflare wrapper", "accepted"),
         ],
     );

@@ -20,3 +20,21 @@ fn a_failure_names_the_connections_of_the_failed_service() {
         ],
     );
 }
+
+#[test]
+fn the_backend_nftables_is_found_wherever_it_is_set() {
+    let setup = r#"mkdir -p ${DAEMON%/*}; unit_is_active() { true; }
+        property() { echo "{ argv[]=/usr/bin/dockerd ${OPTION-} ; }"; }
+        docker() { echo "{\"FirewallBackend\":{\"Driver\":\"${RUNNING-iptables}\"}}"; }
+        backend() { echo "${1-}" >$DAEMON; if docker_uses_nftables; then echo nftables; fi; }"#;
+    Node::new().check(
+        setup,
+        &[
+            ("OPTION=--firewall-backend=iptables backend", ""),
+            ("OPTION=--firewall-backend=nftables backend", "nftables"),
+            ("OPTION='--firewall-backend nftables' backend", "nftables"),
+            ("OPTION='$DOCKER_OPTS' RUNNING=nftables backend", "nftables"),
+            (r#"backend $'{"firewall-backend":\n "nftables"}'"#, "nftables"),
+        ],
+    );
+}

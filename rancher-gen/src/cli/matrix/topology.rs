@@ -41,8 +41,13 @@ pub(super) fn run(input: &Input, args: &Args) -> Result<Exit, Failure> {
     };
     let mut by_service = None;
     if args.services {
-        by_service =
-            Some(matrix::by_service(&topology, &reach.service_connections(ports).ok_or_else(too_many)?));
+        let Some(connections) = reach.service_connections(ports) else {
+            return Err(Failure::said(Exit::Uncertain, "the topology has too many services for a matrix")
+                .and("to list the declared connections: rancher-gen flows FILE")
+                .and("to check one pair of services: rancher-gen reach FILE FROM TO")
+                .and("to list the open connections between the nodes, leave out --services"));
+        };
+        by_service = Some(matrix::by_service(&topology, &connections));
     }
     if let Some(rows) = by_service.as_ref().filter(|_| format != Format::Json) {
         let text = if format == Format::Csv {

@@ -354,7 +354,7 @@ refusals! {
     },
     PasswordUsers {
         id: "password-users",
-        cause: "[sshd would accept only keys](../operation/operating-system.md#ssh-passwords), and another user of a node has only a password.",
+        cause: "[sshd would accept only keys](../operation/operating-system.md#ssh-passwords), and a user of a node needs a password or a second factor, or has no key that sshd accepts.",
         acceptance: Acceptance::Planner("users without a key can no longer log in")
     },
 }

@@ -1,9 +1,10 @@
-//! Lets sshd accept only keys. A node on which no new login proves that change keeps its passwords, and the deployment goes on.
+//! Lets sshd accept only keys. A node on which no new login proves that change keeps its passwords: its task fails, and the deployment goes on.
 
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
 use super::{Errors, Step, StepContext, at_once};
+use crate::answers::failure::words::listed;
 use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::remote::Host;
@@ -12,43 +13,51 @@ use crate::remote::protocol::logins::{ConfirmLogins, RestrictLogins, RevertLogin
 const ACTION: &str = "restrict-logins";
 
 pub(in crate::deploy) struct AllowOnlyKeys {
-    pub(in crate::deploy) nodes: Vec<NodeId>,
+    pub(in crate::deploy) nodes: Vec<RestrictedNode>,
+}
+
+pub(in crate::deploy) struct RestrictedNode {
+    pub(in crate::deploy) node: NodeId,
+    /// The users for whom the administrator has made an exception.
+    pub(in crate::deploy) kept_passwords: Vec<String>,
 }
 
 impl Step for AllowOnlyKeys {
     fn tasks(&self, topology: &Topology, _: &Builds) -> Vec<Task> {
-        let text = "turns off ssh passwords, if a new login with your key works";
-        self.nodes.iter().map(|node| Task::new(&topology[*node].name, ACTION, text)).collect()
+        let mut tasks = Vec::new();
+        for RestrictedNode { node, kept_passwords } in &self.nodes {
+            let exception = if kept_passwords.is_empty() {
+                String::new()
+            } else {
+                format!(" except for {}", listed(kept_passwords))
+            };
+            let text = format!("turns off ssh passwords{exception}, if a new login with your key works");
+            tasks.push(Task::new(&topology[*node].name, ACTION, text));
+        }
+        tasks
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
-        at_once(&self.nodes, |node| {
-            let host = context.host(*node);
-            context.task(number, ACTION, &host.name, || restrict(context, host))
-        })
+        at_once(&self.nodes, |restricted| restrict(context, number, context.host(restricted.node)))
     }
 }
 
-fn restrict(context: &StepContext<'_>, host: &Host) -> Result<(), Errors> {
+fn restrict(context: &StepContext<'_>, number: usize, host: &Host) -> Result<(), Errors> {
     let name = &host.name;
-    match context.ask(host, &RestrictLogins).and_then(|_| context.ask(host, &ConfirmLogins)) {
-        Ok(remarks) => {
-            for note in remarks.notes {
-                context.progress.note(format!("{name}: {note}"));
-            }
-        }
-        Err(reasons) => {
-            let reasons = reasons.join("\n");
-            // The first connection is still open.
-            if context.ask(host, &RevertLogins).is_err() {
-                return Err(vec![format!(
-                    "{reasons}\nIf sshd is the cause, its earlier settings return within two minutes"
-                )]);
-            }
-            context.progress.note(format!(
-                "{name} still accepts passwords, because no login without them was proven:\n{reasons}"
-            ));
-        }
+    let outcome = context.task(number, ACTION, name, || {
+        context.ask(host, &RestrictLogins)?;
+        context.ask(host, &ConfirmLogins)
+    });
+    let Err(reasons) = outcome else { return Ok(()) };
+    let reasons = reasons.join("\n");
+    // The first connection is still open.
+    if context.ask(host, &RevertLogins).is_err() {
+        return Err(vec![format!(
+            "{reasons}\nIf sshd is the cause, its earlier settings return within two minutes"
+        )]);
     }
+    context
+        .progress
+        .note(format!("{name} still accepts passwords, because the change was not proven:\n{reasons}"));
     Ok(())
 }

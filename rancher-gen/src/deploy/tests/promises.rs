@@ -35,6 +35,25 @@ fn a_broken_promise_is_repaired_or_refused() {
 }
 
 #[test]
+fn a_plan_names_what_it_starts_again() {
+    let job = ("services:", "services:\n  purge: {image: 'web:1', placement: n-2, schedule: '0 4 * * *'}");
+    for (edits, expected) in [(&[job][..], "web and the schedule of purge"), (&[], "web")] {
+        let simulation = running(&[job]);
+        let nodes = Altered(&simulation, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
+            if name == "n-2" {
+                reply["problems"] = json!([["timer", "rancher-gen-job@purge", "it is stopped"]]);
+                reply["health"] = json!([["web", "it ended with exit code 0"]]);
+                reply["stopped-by-hand"] = json!(["web"]);
+            }
+        });
+        let dry_run = Options { dry_run: true, ..options() };
+        let warnings = run(&nodes, &shop(edits), &dry_run).0.schedule.plan.warnings;
+        let warning = format!("n-2 starts again what was stopped there: {expected}");
+        assert!(warnings.contains(&warning), "{warnings:?}");
+    }
+}
+
+#[test]
 fn a_server_that_cannot_save_is_not_stopped() {
     for (unsaved, edit, refusal) in [
         (json!(["db"]), ("17.6", "17.7"), "unsaved-data --accept unsaved-data"),

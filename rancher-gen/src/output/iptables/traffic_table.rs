@@ -71,7 +71,7 @@ fn fields_of(ports: Ports) -> String {
 
 /// Returns the rows that give a destination its name. Of several that fit, the first one counts.
 fn rows_of_cluster(topology: &Topology, classes: &AddressClasses) -> String {
-    let mut table = String::new();
+    let mut table = format!("services {}\n", *topology.network.service_network);
     for (kind, networks) in [("inside", &classes.inside), ("private", &classes.private)] {
         for network in networks {
             let _ = writeln!(table, "{kind} {network}");

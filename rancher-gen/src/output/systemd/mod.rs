@@ -68,6 +68,8 @@ struct Unit {
     stop_timeout: Option<u64>,
     /// The separate unit that runs the script, if there is one.
     waiting: Option<Raw>,
+    /// The unit that repeats a failed start, unless this one supervises its containers.
+    retry: Raw,
     /// The containers that this unit starts. Empty means all.
     first: Vec<String>,
     owners: Vec<String>,
@@ -157,7 +159,11 @@ impl Output for Systemd {
             };
             let view = unit(topology, node, stack, &all, version)?;
             out.template(cx, &format!("{folder}/{}", stack.unit()), template, &view)?;
-            if let Some(order) = stack.order(topology).filter(|_| !stack.supervised()) {
+            if stack.supervised() {
+                continue;
+            }
+            out.template(cx, &format!("{folder}/{}", retry_unit(stack)), "systemd/retry.service.j2", &view)?;
+            if let Some(order) = stack.order(topology) {
                 out.template(cx, &format!("{folder}/{}", order.unit), "systemd/waiting.service.j2", &view)?;
             }
         }
@@ -226,6 +232,11 @@ fn unit_name(stack: &Stack) -> Result<Raw, Unquotable> {
     Raw::quoted(Format::Systemd, &[Piece::Checked(&stack.unit())])
 }
 
+/// `templates/node/changes/host/units.sh` has this name too.
+fn retry_unit(stack: &Stack) -> String {
+    format!("rancher-gen-retry@{}.service", stack.name)
+}
+
 fn unit(
     topology: &Topology,
     node: NodeId,
@@ -258,6 +269,7 @@ fn unit(
         .filter(|_| !stack.supervised())
         .map(|order| Raw::quoted(Format::Systemd, &[Piece::Checked(&order.unit)]));
     Ok(Unit {
+        retry: Raw::quoted(Format::Systemd, &[Piece::Checked(&retry_unit(stack))])?,
         node: topology[node].name.to_string(),
         name: stack.name.clone(),
         targets: targets.collect(),

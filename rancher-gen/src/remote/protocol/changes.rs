@@ -51,6 +51,12 @@ pub(crate) struct PendingChanges {
     pub(crate) restricts_logins: bool,
     /// The users who could then no longer log in.
     pub(crate) password_users: Vec<String>,
+    /// A sentence for each of these users who has a local account.
+    pub(crate) lockout_reasons: Vec<String>,
+    /// The users whose password would still work, because of a `Match` block.
+    pub(crate) kept_passwords: Vec<String>,
+    /// The containers and processes that a person has stopped.
+    pub(crate) stopped_by_hand: Vec<String>,
 }
 
 impl PendingChanges {

@@ -1,6 +1,6 @@
 //! The requests that turn off the password logins of sshd.
 
-use super::{Done, Invocation, NodeRequest, Remarks};
+use super::{Done, Invocation, NodeRequest};
 
 /// Lets sshd accept only keys. Without `ConfirmLogins`, the passwords return after two minutes, or with a reboot.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ impl NodeRequest for RestrictLogins {
 pub(crate) struct ConfirmLogins;
 
 impl NodeRequest for ConfirmLogins {
-    type Reply = Remarks;
+    type Reply = Done;
 
     fn invocation(&self) -> Invocation<'_> {
         Invocation { reconnects: true, ..Invocation::locked(&["--logins", "confirm"]) }

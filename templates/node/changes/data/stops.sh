@@ -14,6 +14,8 @@ control_users() { # start|stop NAMES
 # Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
 pause_jobs() {
     local name until=$((SECONDS + 60))
+    # So can a container whose start has failed so far, and which no stop would reach.
+    end_repeated_starts
     for name in $INSTALLED_JOBS; do
         unit_is_active "rancher-gen-job@$name.timer" || continue
         add_paused_job "$name"

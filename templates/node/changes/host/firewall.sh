@@ -48,11 +48,19 @@ follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic
 # A container that waits for a job still uses the names of the earlier version.
 prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash "$ETC/iptables/traffic.sh" prune; fi; }
 
+# The new rules are loaded before the containers are replaced, so they block what only the old ones still try.
+# A container that goes on trying is recorded again.
+forget_former_connections() {
+    local former=$KEPT_FOLDER/iptables/traffic.list
+    if ! has_container_names || [ ! -e "$former" ] || cmp -s "$former" "$ETC/iptables/traffic.list"; then return; fi
+    change bash "$ETC/iptables/traffic.sh" forget "$former"
+}
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and reboot, or remove that key from the topology"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or remove that key from the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do

@@ -75,7 +75,17 @@ control() { # ACTION UNIT: ends when systemd has done it
     unit_failed "$2"
 }
 
+# Ends the units that repeat a failed start of containers.
+end_repeated_starts() {
+    local path
+    for path in "$UNITS"/rancher-gen-retry@*.service; do
+        if [ -e "$path" ] && unit_is_active "${path##*/}"; then run systemctl stop "${path##*/}"; fi
+    done
+}
+
 unit_failed() { # UNIT
+    # The person who reads this error decides what runs next, which can be the containers from before a take-over.
+    end_repeated_starts
     explain_unit "$1"
     advise
 }

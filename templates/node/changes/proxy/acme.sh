@@ -15,15 +15,23 @@ lego_is_usable() {
 # `lego dnshelp` also lists the providers that a build lacks, and a started provider contacts its API. So this reads the
 # names of the functions in the program. Every build has `exec`: a file without it is a wrapper, and cannot be judged.
 lego_has_provider() {
-    local provider program package
+    local provider program evidence
     if [ -z "$NEW_ACME" ] || ! program=$(command -v lego); then return 0; fi
-    provider=$(sed -n 's/^DNS_PROVIDER=//p' "${NEW_ACME%.sh}.conf")
-    provider=${provider//\'/}
-    package=${provider//-/}
+    provider=$(dns_provider_of "$NEW_ACME")
     if [ -z "$provider" ] || ! grep -qaF 'providers/dns/exec.' "$program"; then return 0; fi
+    # Some providers have a second code. Source: providers/dns/zz_gen_dns_providers.go of lego 4.35.2.
+    case $provider in
     # Older builds know only the API that Hetzner has shut down.
-    if [ "$provider" = hetzner ]; then package=hetzner/internal/hetznerv1; fi
-    grep -qaF "providers/dns/$package.NewDNSProvider" "$program" ||
+    hetzner) evidence=providers/dns/hetzner/internal/hetznerv1.NewDNSProvider ;;
+    # Older builds have the same package, and know it only as rfc2136.
+    dnsupdate) evidence=DNSUPDATE_ ;;
+    domainnameshop) evidence=providers/dns/domeneshop.NewDNSProvider ;;
+    fastdns) evidence=providers/dns/edgedns.NewDNSProvider ;;
+    linodev4) evidence=providers/dns/linode.NewDNSProvider ;;
+    webnamesru) evidence=providers/dns/webnames.NewDNSProvider ;;
+    *) evidence=providers/dns/${provider//-/}.NewDNSProvider ;;
+    esac
+    grep -qaF "$evidence" "$program" ||
         die "$program cannot use the DNS provider $provider. Put the newest lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or change \`provider\` under \`acme\`"
 }
 

@@ -22,6 +22,7 @@ pub(super) mod problems;
 mod promises;
 pub(super) mod replacements;
 pub(super) mod restore;
+mod resumed;
 pub(super) mod rollout;
 mod single_jobs;
 pub(super) mod sites;

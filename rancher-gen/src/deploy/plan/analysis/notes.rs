@@ -8,7 +8,7 @@ use rancher_topology::rollout::planning::password_scripts;
 use rancher_topology::topology::Service;
 
 use super::certificates;
-use super::{backups, container_firewall, jobs, replacements, sites, stand_ins};
+use super::{backups, container_firewall, jobs, replacements, resumed, sites, stand_ins};
 use crate::answers::failure::words::listed;
 use crate::deploy::history::{Deployment, History, Record, is_too_large_to_keep, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -31,7 +31,9 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     }
     let stand_in_notes = stand_ins::notes(input, schedule);
     let dump_notes = backups::running_dumps(input, schedule);
+    let resumed_warnings = resumed::warnings(input, schedule);
     let plan = &mut schedule.plan;
+    plan.warnings.extend(resumed_warnings);
     plan.notes.extend(removal_note);
     plan.warnings.append(&mut schedule.builds.warnings);
     add_secrets(input, plan);
