@@ -94,6 +94,8 @@ pub struct Machine {
     process: Option<Child>,
     has_loop_disk: bool,
     is_frozen: AtomicBool,
+    /// The folder behind a [`Disk::Large`].
+    large_disk: Option<tempfile::TempDir>,
 }
 
 /// The file system of a machine that has one for itself alone.
@@ -103,6 +105,8 @@ pub enum Disk {
     Memory,
     /// A power loss drops the page cache.
     Loop,
+    /// It is on the disk of this computer, so it can take more than the memory, and has no size of its own.
+    Large,
 }
 
 /// A machine with a hung disk could not be switched off, so a test that fails resumes it too.
@@ -178,8 +182,13 @@ impl Cluster {
     /// Like [`Self::add`], with a file system for this machine alone, which [`Self::leave_room`] can fill.
     pub fn add_with_own_disk(&mut self, name: &str, address: &str, kind: Disk) {
         let disk = self.desk().join(name);
-        run(program("mount").args(["--mkdir", "-t", "tmpfs", "tmpfs"]).arg(&disk));
+        let large_disk = matches!(kind, Disk::Large).then(|| tempfile::tempdir_in("/var/tmp").unwrap());
+        match &large_disk {
+            Some(folder) => run(program("mount").args(["--mkdir", "--bind"]).arg(folder.path()).arg(&disk)),
+            None => run(program("mount").args(["--mkdir", "-t", "tmpfs", "tmpfs"]).arg(&disk)),
+        };
         self.boot(name, address, disk.join("machine"), kind);
+        self.machines.get_mut(name).unwrap().large_disk = large_disk;
         self.machines[name].wait_until_up();
     }
 
@@ -234,6 +243,7 @@ impl Cluster {
             process: None,
             has_loop_disk: matches!(disk, Disk::Loop),
             is_frozen: AtomicBool::new(false),
+            large_disk: None,
         };
         machine.on();
         self.machines.insert(name.to_owned(), machine);

@@ -36,7 +36,11 @@ impl Webhook {
 
     /// Returns the lines of a file with the secrets `HOOK` and `BEAT`.
     pub fn secrets(&self) -> String {
-        format!("HOOK='http://{0}/hook/{TOKEN}?a=[1]&b=\"'\nBEAT=http://{0}/beat/{TOKEN}\n", self.address)
+        format!("HOOK='{}'\nBEAT=http://{}/beat/{TOKEN}\n", self.url(), self.address)
+    }
+
+    pub fn url(&self) -> String {
+        format!("http://{}/hook/{TOKEN}?a=[1]&b=\"", self.address)
     }
 
     /// Sets the status for messages. Only those that get 200 are kept.

@@ -491,7 +491,9 @@ fn assert_trees_are_updated(release: &Release) {
 
 /// The tests that need whole trees of the older programs.
 mod older {
-    use super::{EXAMPLES, RELEASES, Release, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated};
+    use super::{
+        EXAMPLES, RELEASES, Release, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated,
+    };
     use crate::support::tools::NEWEST_RELEASE;
 
     const V0_1_5: Release = Release { version: "0.1.5", examples: &EXAMPLES };

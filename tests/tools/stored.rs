@@ -71,7 +71,8 @@ fn a_stored_tree_is_updated_without_force_and_its_state_keeps_every_resource() {
         let plan = terraform_of(&folder.path().join("rendered")).changes();
         let changes = plan["resource_changes"].as_array().unwrap();
         let with_action = |action: &str| -> Vec<String> {
-            let found = changes.iter().filter(|change| change["change"]["actions"].to_string().contains(action));
+            let found =
+                changes.iter().filter(|change| change["change"]["actions"].to_string().contains(action));
             found.map(|change| change["address"].to_string()).collect()
         };
         assert_eq!(with_action("delete"), [""; 0]);

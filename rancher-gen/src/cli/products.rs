@@ -8,8 +8,8 @@ use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
-    ProductMembers, ProductPasswords, ProductPeers, ProductPort, ProductReady, ProductReplication, ProductSetting,
-    ProductSizes, ProductVersions, Quorum, Spanned,
+    ProductMembers, ProductPasswords, ProductPeers, ProductPort, ProductReady, ProductReplication,
+    ProductSetting, ProductSizes, ProductVersions, Quorum, Spanned,
 };
 use rancher_topology::scalar::{Duration, FileOwner, Name, Text};
 use schemars::JsonSchema;

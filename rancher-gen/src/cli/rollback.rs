@@ -15,7 +15,9 @@ Otherwise it installs the version before the running one. --to can select one of
 five earlier versions, which the nodes have recorded. The topology file is used
 only to find the nodes, and is not changed.
 
-A rollback runs no jobs, and keeps the data and the current secrets. It refuses
+A rollback runs no jobs, and keeps the data and the current secrets. Only the
+passwords that a failed deployment has changed in a database or in the backups
+go back, in both places. It refuses
 a version that would move data or start an older database, or whose builds are
 no longer available.
 

@@ -34,7 +34,8 @@ pub fn initial_secrets(topology: &Topology, service: ServiceId) -> Vec<Name> {
 #[must_use]
 pub fn initial_passwords(topology: &Topology, id: ServiceId) -> Vec<InitialPassword<'_>> {
     let service = &topology[id];
-    let variables: Vec<_> = products(topology, id).flat_map(|product| product.initial_secrets.iter()).collect();
+    let variables: Vec<_> =
+        products(topology, id).flat_map(|product| product.initial_secrets.iter()).collect();
     let is_initial = |name: &str| variables.iter().any(|variable| variable.as_str() == name);
     let mut passwords = Vec::new();
     for (name, value) in &service.environment {
@@ -74,7 +75,11 @@ fn products(topology: &Topology, id: ServiceId) -> impl Iterator<Item = &Product
 }
 
 fn of_secret<'t>(variable: &'t str, secret: &Name) -> InitialPassword<'t> {
-    InitialPassword { variable, text: Some(format!("${{{{ secret {secret} }}}}")), secrets: vec![secret.clone()] }
+    InitialPassword {
+        variable,
+        text: Some(format!("${{{{ secret {secret} }}}}")),
+        secrets: vec![secret.clone()],
+    }
 }
 
 fn in_file<'t>(service: &Service, variable: &'t str, path: &str) -> Option<InitialPassword<'t>> {

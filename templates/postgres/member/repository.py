@@ -141,13 +141,13 @@ class Repository:
         return archives
 
     def files(self, folder: str) -> dict[str, str]:
-        """Returns the paths by the names of their files."""
+        """Returns the paths by the names of their files. A long list takes any time, and `io-timeout` ends a hung one."""
         words = ["--recurse", folder] if folder else []
-        paths = self.call("repo-ls", *words, seconds=3 * ANSWER_SECONDS).splitlines()
+        paths = self.call("repo-ls", *words, seconds=None).splitlines()
         # In a versioned bucket, SeaweedFS takes a folder for a file. The list of the newest versions is right.
         if paths == ["."] and "bucket" in ARCHIVE:
             tomorrow = time.strftime("%F %T+00", time.gmtime(time.time() + 86400))
-            paths = self.call("repo-ls", *words, "--repo=1", f"--repo-target-time={tomorrow}", seconds=3 * ANSWER_SECONDS).splitlines()
+            paths = self.call("repo-ls", *words, "--repo=1", f"--repo-target-time={tomorrow}", seconds=None).splitlines()
         return {path.rpartition("/")[2]: f"{folder}/{path}" for path in paths}
 
     def read(self, path: str, most_bytes: int) -> bytes:

@@ -76,6 +76,15 @@ fn a_fetched_dump_and_a_copy_leave_the_server_alone(cluster: &Cluster, root: &dy
     assert_eq!(root("select count(*) from `my shop`.t"), "2");
 }
 
+fn a_new_password_reaches_the_server(cluster: &Cluster) {
+    let secrets = cluster.desk().join("new.env");
+    fs::write(secrets, r#"PASSWORD="it's \\ \"nëw\"""#).unwrap();
+    cluster.ends_with(0, "deploy --yes --secrets new.env");
+    assert_eq!(ask(cluster, r#"mysql -N -p"it's \\ \"nëw\"""#, "select 1"), "1");
+    cluster.run("node", "! docker exec db mysql '-pa $b #c' -e 'select 1'");
+    cluster.ends_with(0, "deploy --yes --secrets secrets.env");
+}
+
 /// `more_data` is unusual data that only this kind of server has.
 fn sql_server(kind: &str, more_data: &str) -> Cluster {
     let cluster = deployed(&format!("{kind}:1"), &MYSQL.replace("KIND", kind));
@@ -88,6 +97,7 @@ fn sql_server(kind: &str, more_data: &str) -> Cluster {
     cluster.ends_with(0, SAVE);
     assert_eq!(facts(&cluster), "my shop.t has about 2 rows");
     a_fetched_dump_and_a_copy_leave_the_server_alone(&cluster, &root);
+    a_new_password_reaches_the_server(&cluster);
     root(&(unusual_data() + more_data));
     cluster.ends_with(0, SAVE);
     root(

@@ -63,6 +63,11 @@ impl Customer {
         self.0.lock().unwrap().confirmations.iter().map(|confirmation| confirmation.order).collect()
     }
 
+    pub(super) fn confirmed_before(&self, end: Instant) -> BTreeSet<u64> {
+        let records = self.0.lock().unwrap();
+        records.confirmations.iter().filter(|entry| entry.time < end).map(|entry| entry.order).collect()
+    }
+
     /// Gives some orders up, and returns the times of their confirmations.
     pub(super) fn forget(&self, orders: &[u64]) -> Vec<Instant> {
         let mut records = self.0.lock().unwrap();

@@ -1,14 +1,10 @@
 //! The return of a database to a point in time, over SFTP and with a real S3 server.
 
-use std::fs;
-use std::io::Write as _;
-
+use super::bucket::{BUCKET, on_s3, start_s3, trust_s3};
 use super::servers::{ORDERS, SFTP, STORAGE, Servers};
 use super::shop::SECRETS;
 use super::{await_roles, leads};
 use crate::support::cli::assert_says;
-use crate::support::cluster::on_machines;
-use crate::support::tools::feed;
 use crate::support::wait::eventually;
 
 /// Orders 1 and 2 come before a failover, and 3 after it. Returns the second before all of them are deleted, and 4 is added.
@@ -115,14 +111,47 @@ fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
     servers.assert_orders_on_all("1");
 }
 
-/// The bucket of docs/operation/backups.md, and a second one for the rescue.
-const SETUP_OF_BUCKETS: &str = r#"
-s3 admin PUT shop-backups -H 'x-amz-bucket-object-lock-enabled: true'
-s3 admin PUT 'shop-backups?object-lock=' --data '<ObjectLockConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>365</Days></DefaultRetention></Rule></ObjectLockConfiguration>'
-s3 admin PUT 'shop-backups?policy=' --data '{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", "Resource": ["arn:aws:s3:::shop-backups", "arn:aws:s3:::shop-backups/*"],
-    "Action": ["s3:DeleteObjectVersion", "s3:PutBucketVersioning", "s3:PutLifecycleConfiguration", "s3:PutBucketObjectLockConfiguration"]}]}'
-s3 admin PUT rescued-backups
-"#;
+#[test]
+fn a_copy_leaves_its_reserve_to_the_database_and_a_storage_that_ends_idle_connections_is_named() {
+    let mut servers = Servers::new(1, SFTP);
+    servers.add_archive();
+    servers.deploy();
+    servers.await_spans(1);
+    let cluster = &servers.cluster;
+    servers.sql(
+        "s1",
+        "create table orders as select id, repeat(md5(id::text), 30) from generate_series(1, 250000) id",
+    );
+    let time = servers.moment("s1");
+    cluster.wait_for("s1", "! ls /var/lib/postgresql/17/*/pg_wal/archive_status | grep ready");
+
+    // That is enough for the base backup, and not for the 250 MB of log after it.
+    cluster.leave_room("s1", Some(650 << 20));
+    let refusal = cluster.ends_with(1, &format!("restore db --yes --beside --at {time}"));
+    assert_says(&refusal, "the copy of db was stopped and removed");
+    cluster.run("s1", "[ ! -e /var/lib/postgresql/17/copy ]");
+    servers.await_spans(1);
+    cluster.leave_room("s1", None);
+
+    let limit = "/etc/ssh/sshd_config.d/idle.conf";
+    cluster.run(
+        STORAGE,
+        &format!(
+            "printf 'ClientAliveInterval 1\\nClientAliveCountMax 1\\n' >{limit} && systemctl reload ssh"
+        ),
+    );
+    // A table of one file keeps the first connection idle, and the slow `sftp-server` makes that last.
+    let brake = "while sleep 0.1; do pkill -STOP -x sftp-server; sleep 0.4; pkill -CONT -x sftp-server; done";
+    cluster.run(
+        STORAGE,
+        &format!("systemd-run -u brake -p 'ExecStopPost=-pkill -CONT -x sftp-server' sh -c '{brake}'"),
+    );
+    assert_says(&cluster.ends_with(1, "run backup-db"), "Set ClientAliveInterval 0 there");
+    assert_says(&cluster.ends_with(1, "status"), "limits idle connections");
+    cluster.run(STORAGE, &format!("systemctl stop brake && rm {limit} && systemctl reload ssh"));
+    cluster.ends_with(0, "run backup-db");
+    assert_eq!(servers.leader(), "s1");
+}
 
 /// Overwrites and deletes each file with the login of the nodes, and then tries each version, alone and in a batch.
 const DESTRUCTION: &str = r#"
@@ -137,60 +166,16 @@ done </tmp/versions >/dev/null 2>&1
 [ -z "$(rclone lsf -R --files-only node:shop-backups)" ]
 "#;
 
-const S3_CLIENTS: &str = r#"
-set -e
-s3() { curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -H 'Content-Type: text/plain' -u "$1:$1-secret" -X "$2" "https://s3.example.com/$3" "${@:4}"; }
-for login in admin node; do printf '[%s]\ntype=s3\nprovider=SeaweedFS\nendpoint=https://s3.example.com\naccess_key_id=%s\nsecret_access_key=%s-secret\n' $login $login $login; done >/tmp/rclone.conf
-export RCLONE_CONFIG=/tmp/rclone.conf
-"#;
-
-fn on_s3(servers: &Servers, script: &str) {
-    feed(
-        &mut servers.cluster.machines[STORAGE].command("bash -c \"$(cat)\""),
-        &format!("{S3_CLIENTS}{script}"),
-    );
-}
-
-fn trust_s3(servers: &Servers, machine: &str) {
-    let certificate = servers.cluster.run(STORAGE, "cat /srv/s3.crt");
-    let trust = "cat >/usr/local/share/ca-certificates/s3.crt && update-ca-certificates && echo 198.51.100.201 s3.example.com >>/etc/hosts";
-    feed(&mut servers.cluster.machines[machine].command(trust), &format!("{certificate}\n"));
-}
-
-fn start_s3(servers: &Servers) {
-    let login = |name: &str, actions: &str| {
-        format!(
-            r#"{{"name": "{name}", "credentials": [{{"accessKey": "{name}", "secretKey": "{name}-secret"}}], "actions": [{actions}]}}"#
-        )
-    };
-    let logins = [login("admin", r#""Admin""#), login("node", r#""Read", "Write", "List""#)].join(", ");
-    let script = format!(
-        "apt-get update && apt-get install -y --no-install-recommends curl rclone && cd /srv && mkdir data && \
-         echo '{{\"identities\": [{logins}]}}' >s3.json && \
-         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=s3.example.com -addext subjectAltName=DNS:s3.example.com -keyout s3.key -out s3.crt && \
-         systemd-run {}/weed server -s3 -ip 198.51.100.201 -dir /srv/data -master.volumeSizeLimitMB 100 -volume.max 60 \
-         -s3.config /srv/s3.json -s3.port.https 443 -s3.cert.file /srv/s3.crt -s3.key.file /srv/s3.key",
-        on_machines("backup-servers")
-    );
-    servers.cluster.run(STORAGE, &script);
-    trust_s3(servers, STORAGE);
-    on_s3(servers, &format!("until s3 admin GET '' >/dev/null 2>&1; do sleep 1; done{SETUP_OF_BUCKETS}"));
-}
-
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs conda-forge")]
 fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
-    let mut servers = Servers::new(3, "s3:https://s3.example.com/shop-backups");
+    let mut servers = Servers::new(3, BUCKET);
     start_s3(&servers);
     servers.addresses.keys().for_each(|server| trust_s3(&servers, server));
     servers.edit("* * *'}", "* * *', archive: true, secret-suffix: DB}");
-    let mut secrets =
-        fs::File::options().append(true).open(servers.cluster.desk().join("secrets.env")).unwrap();
-    writeln!(
-        secrets,
-        "BACKUP_PASSWORD_DB=other\nBACKUP_ACCESS_KEY_ID_DB=node\nBACKUP_SECRET_ACCESS_KEY_DB=node-secret"
-    )
-    .unwrap();
+    servers.set_secret("BACKUP_PASSWORD_DB", "other");
+    servers.set_secret("BACKUP_ACCESS_KEY_ID_DB", "node");
+    servers.set_secret("BACKUP_SECRET_ACCESS_KEY_DB", "node-secret");
     servers.deploy();
     let time = delete_after_a_failover(&mut servers);
     servers.cluster.ends_with(0, &format!("restore db --yes --at {time}"));
@@ -198,6 +183,9 @@ fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
 
     servers.await_spans(2);
     servers.cluster.ends_with(0, "run backup-db");
+    // The restore at the end has only the new password.
+    servers.set_secret("BACKUP_PASSWORD_DB", "third");
+    assert_says(&servers.deploy(), "all services stay available");
     let leader = servers.leader();
     servers.sql(&leader, "insert into orders values (5)");
     std::thread::sleep(std::time::Duration::from_secs(60));
@@ -252,12 +240,26 @@ fn five_minutes_of_full_load_cause_no_failover() {
         let mut rates = [0.0; 2];
         // The order alternates, so that a trend favours neither.
         for has_archive in [pair % 2 == 0, pair % 2 == 1] {
+            // The monitor would find the gap, and make a base backup during the run.
+            servers.cluster.run(
+                &leader,
+                &format!("systemctl {} rancher-gen-database", if has_archive { "start" } else { "stop" }),
+            );
             let settings = if has_archive {
                 "-c 'alter system reset all'"
             } else {
                 "-c \"alter system set archive_command = '/bin/true'\" -c 'alter system set archive_timeout = 0'"
             };
             as_postgres(&format!("psql {settings} -c 'select pg_reload_conf()' -c checkpoint"));
+            if has_archive {
+                eventually("an archive without a gap at its end", || {
+                    servers.status()["recovery-spans"]
+                        .as_array()
+                        .unwrap()
+                        .iter()
+                        .any(|span| span["is-open"] == true)
+                });
+            }
             let printed = as_postgres("pgbench -c 16 -j 2 -T 30 shop");
             rates[usize::from(has_archive)] =
                 printed.split_once("tps = ").unwrap().1.split(' ').next().unwrap().parse::<f64>().unwrap();

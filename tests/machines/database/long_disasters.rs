@@ -1,4 +1,4 @@
-//! Seeded accidents that need more than a failover: snapshots, lost servers, and failing disks and storages.
+//! Seeded accidents around the data: snapshots, lost servers, failing disks and storages, killed processes and new secrets.
 //!
 //! The test only ends the cause, and then follows the first advice of `status` as it is printed.
 
@@ -6,8 +6,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use fastrand::Rng;
-use serde_json::Value;
 
+use super::claims::{ARCHIVE_DELAY, await_archive_of, judge_latest_time};
 use super::shop::{SECRETS, Shop};
 use super::{await_roles, leads};
 use crate::series::Series;
@@ -29,9 +29,21 @@ enum Disaster {
     FullDisk,
     /// The leader dies while the storage hangs.
     StorageDown,
+    /// The next leader dies as soon as it has a synchronous replica.
+    TwoFailovers,
+    /// One process of the leader's node gets SIGKILL, as from a kernel without memory.
+    Killed(Process),
+    NewSecret(&'static str),
 }
 
-const ROUND: [Disaster; 8] = [
+#[derive(Debug, Clone, Copy)]
+enum Process {
+    Backend,
+    Archiver,
+    MainOf(&'static str),
+}
+
+const ROUND: [Disaster; 20] = [
     Disaster::LeaderFromSnapshot,
     Disaster::LeaderFromSnapshotWithoutWitness,
     Disaster::MemberFromSnapshot,
@@ -40,14 +52,23 @@ const ROUND: [Disaster; 8] = [
     Disaster::HungDisk,
     Disaster::FullDisk,
     Disaster::StorageDown,
+    Disaster::TwoFailovers,
+    Disaster::Killed(Process::Backend),
+    Disaster::Killed(Process::Archiver),
+    Disaster::Killed(Process::MainOf("patroni")),
+    Disaster::Killed(Process::MainOf("rancher-gen-database")),
+    Disaster::Killed(Process::MainOf("etcd")),
+    Disaster::Killed(Process::MainOf("docker")),
+    Disaster::Killed(Process::MainOf("haproxy")),
+    Disaster::NewSecret("DB_PASSWORD"),
+    Disaster::NewSecret("BACKUP_PASSWORD"),
+    Disaster::NewSecret("BACKUP_SSH_KEY"),
+    Disaster::NewSecret("HOOK"),
 ];
-
-/// The archive promises no more than this after the loss of all servers.
-const ARCHIVE_DELAY: Duration = Duration::from_secs(60);
 
 #[test]
 fn no_confirmed_order_is_lost_that_a_server_still_has() {
-    let series = Series::chosen(1, ROUND.len(), 20);
+    let series = Series::chosen(1, ROUND.len(), 2 * ROUND.len());
     let mut random = Rng::with_seed(series.seed);
     let mut shop = Shop::new();
     shop.edit("backup: \"15 3 * * *\"", "backup: {schedule: \"15 3 * * *\", archive: true}");
@@ -64,13 +85,16 @@ fn no_confirmed_order_is_lost_that_a_server_still_has() {
         let disaster = round.pop().unwrap();
         let start = Instant::now();
         suffer(&mut shop, disaster, &roles, &mut random);
+        let end = Instant::now();
+        judge_latest_time(&shop);
         let commands = follow_advice(&shop);
         shop.await_order("");
         roles = shop.assert_whole();
+        let seconds = start.elapsed().as_secs();
+        await_archive_of(&shop, end);
         let gap = shop.customer.longest_gap(start, "");
         println!(
-            "{number}: {disaster:?}: {gap:.0} s without an order, healthy after {} s, by {commands:?}",
-            start.elapsed().as_secs()
+            "{number}: {disaster:?}: {gap:.0} s without an order, healthy within {seconds} s, by {commands:?}"
         );
     }
     println!("none of {} confirmed orders is lost", shop.customer.confirmed().len());
@@ -137,6 +161,63 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.on(leader);
             shop.cluster.machines[BUILDER].set_frozen(false);
         }
+        Disaster::TwoFailovers => {
+            // etcd would not outlast two dead servers.
+            shop.cluster.run(leader, "systemctl stop patroni");
+            let question = "select 1 from pg_stat_replication where sync_state in ('sync', 'quorum')";
+            shop.cluster.wait_for(synchronous, &format!("{PSQL} \"{question}\" | grep 1"));
+            shop.await_order(leader);
+            shop.cluster.off(synchronous);
+            shop.cluster.run(leader, "systemctl start --no-block patroni");
+            eventually("a leader", || leads(&shop.cluster, third) || leads(&shop.cluster, leader));
+            shop.cluster.on(synchronous);
+        }
+        Disaster::Killed(process) => kill(shop, leader, process),
+        Disaster::NewSecret(name) => rotate(shop, leader, name, &format!("new {}$\"", random.u32(..))),
+    }
+}
+
+const PSQL: &str = "runuser -u postgres -- psql -p 15432 -Atc";
+
+fn kill(shop: &Shop, server: &str, process: Process) {
+    let command = match process {
+        Process::Backend => format!(
+            "{PSQL} 'select pg_sleep(600)' postgres & until pkill -9 -f '^postgres: .*postgres .local. SELECT'; do sleep 1; done; wait"
+        ),
+        Process::Archiver => "pkill -9 -f '^postgres: .*archiver'".to_owned(),
+        Process::MainOf(unit) => format!("systemctl kill --signal=KILL --kill-whom=main {unit}"),
+    };
+    shop.cluster.run(server, &command);
+    // The first order can have begun before the signal.
+    sleep(Duration::from_secs(5));
+    shop.await_order("");
+}
+
+/// Afterwards, the former value no longer works.
+fn rotate(shop: &mut Shop, leader: &str, name: &'static str, password: &str) {
+    let value = match name {
+        "HOOK" => format!("{}#{}", shop.webhook.url(), shop.customer.confirmed().len()),
+        "BACKUP_SSH_KEY" => shop.cluster.run(
+            BUILDER,
+            "cd /root/.ssh; rm -f next*; ssh-keygen -qt ed25519 -N '' -f next && cat next.pub >>authorized_keys && cat next",
+        ),
+        _ => password.to_owned(),
+    };
+    shop.cluster.run(leader, "cp /etc/rancher-gen/secrets.env /root/former.env");
+    let postmaster = shop.cluster.run(leader, &format!("{PSQL} 'select pg_postmaster_start_time()'"));
+    shop.set_secret(name, &value);
+    shop.deploy("");
+    assert_eq!(shop.cluster.run(leader, &format!("{PSQL} 'select pg_postmaster_start_time()'")), postmaster);
+    if name == "BACKUP_SSH_KEY" {
+        // The operator keeps the first key, for the builds.
+        let keep = r#"cd /root/.ssh; first=$(grep -om1 'ssh-.*' authorized_keys); { echo "from=\"198.51.100.200\" $first"; cat next.pub; } >authorized_keys"#;
+        shop.cluster.run(BUILDER, keep);
+    }
+    if name.starts_with("BACKUP_") {
+        shop.cluster.ends_with(0, "run backup-db");
+        for command in ["/etc/rancher-gen/backup.sh list db", "/etc/patroni/member/run spans"] {
+            shop.cluster.run(leader, &format!("{command} && set -a && . /root/former.env && ! {command}"));
+        }
     }
 }
 
@@ -182,9 +263,9 @@ fn lose_two(shop: &mut Shop, [last, other]: [&String; 2], third: &str) {
 fn lose_all(shop: &mut Shop, roles: &[String]) {
     // The storage has to have worked: an earlier accident can have begun a new archive just now.
     eventually("an archive", || {
-        status(shop)["recovery-spans"].as_array().unwrap().last().is_some_and(|span| span["is-open"] == true)
+        shop.status()["recovery-spans"].as_array().unwrap().last().is_some_and(|span| span["is-open"] == true)
     });
-    let spans = status(shop)["recovery-spans"].clone();
+    let spans = shop.status()["recovery-spans"].clone();
     let files = shop
         .cluster
         .run(BUILDER, "date; find / -xdev -path '*/archive/*' -name '0000*' -printf '%TT %f\\n' | sort");
@@ -204,16 +285,11 @@ fn lose_all(shop: &mut Shop, roles: &[String]) {
     shop.open();
 }
 
-fn status(shop: &Shop) -> Value {
-    serde_json::from_slice(&shop.cluster.rancher_gen("status --format json").output().unwrap().stdout)
-        .unwrap()
-}
-
 /// Runs each first advice that repairs, until `status` has none. Returns the commands.
 fn follow_advice(shop: &Shop) -> Vec<String> {
     let mut commands = Vec::new();
     eventually("a cluster that needs no advice", || {
-        let status = status(shop);
+        let status = shop.status();
         let advice = &status["advice"][0];
         assert_ne!(advice["effect"], "discards", "{status:#}");
         if advice["effect"] == "repairs" {

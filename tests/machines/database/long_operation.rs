@@ -77,7 +77,7 @@ fn change_settings(shop: &mut Shop) {
         "    settings: {max_conections: 150}\n    extensions: vector\n    packages: postgresql-17-pgvector\n";
     shop.edit("    users:", &format!("{keys}    users:"));
     assert_says(&shop.cluster.ends_with(1, "deploy --yes"), "PostgreSQL refuses `settings`");
-    shop.set_password("second");
+    shop.set_secret("DB_PASSWORD", "second");
     for (old, new) in [("max_conections: 150", "150"), ("max_connections: 150", "120")] {
         shop.edit(old, &format!("max_connections: {new}"));
         shop.deploy("");

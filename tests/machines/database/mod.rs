@@ -1,10 +1,13 @@
 //! A database with `placement`, over the mesh.
 
+mod bucket;
+mod claims;
 mod customer;
 mod long_accidents;
 mod long_archive;
 mod long_disasters;
 mod long_growth;
+mod long_large;
 mod long_losses;
 mod long_operation;
 mod released;

@@ -38,19 +38,25 @@ pub(super) struct Servers {
     /// The public address of each server in the file.
     pub(super) addresses: BTreeMap<String, String>,
     file: String,
+    disk: Disk,
     rented: usize,
 }
 
 impl Servers {
     pub(super) fn new(count: usize, storage: &str) -> Self {
+        Self::with_disks(count, storage, Disk::Loop)
+    }
+
+    pub(super) fn with_disks(count: usize, storage: &str, disk: Disk) -> Self {
         let mut cluster = Cluster::with_system(System::Debian13, &PEOPLE, &[]);
-        cluster.add(STORAGE, "198.51.100.201/4");
+        let disk_of_storage = if matches!(disk, Disk::Large) { disk } else { Disk::Memory };
+        cluster.add_with_own_disk(STORAGE, "198.51.100.201/4", disk_of_storage);
         let key = fs::read_to_string(installed("debian-13/key")).unwrap();
         let secrets =
             format!("DB_PASSWORD=open-sesame\nBACKUP_PASSWORD='kept $ecret'\nBACKUP_SSH_KEY='{key}'\n");
         fs::write(cluster.desk().join("secrets.env"), secrets).unwrap();
         let mut servers =
-            Self { cluster, addresses: BTreeMap::new(), file: FILE.replace("TO", storage), rented: 0 };
+            Self { cluster, addresses: BTreeMap::new(), file: FILE.replace("TO", storage), disk, rented: 0 };
         for _ in 0..count {
             servers.rent();
         }
@@ -60,7 +66,7 @@ impl Servers {
     pub(super) fn rent(&mut self) -> String {
         self.rented += 1;
         let (name, address) = (format!("s{}", self.rented), format!("203.0.113.{}", self.rented));
-        self.cluster.add_with_own_disk(&name, &format!("{address}/4"), Disk::Loop);
+        self.cluster.add_with_own_disk(&name, &format!("{address}/4"), self.disk);
         self.addresses.insert(name.clone(), address);
         self.write();
         name
@@ -82,6 +88,15 @@ impl Servers {
         assert!(self.file.contains(old), "{old}");
         self.file = self.file.replace(old, new);
         self.write();
+    }
+
+    /// Replaces or adds a secret of one line.
+    pub(super) fn set_secret(&self, name: &str, value: &str) {
+        let path = self.cluster.desk().join("secrets.env");
+        let secrets = fs::read_to_string(&path).unwrap();
+        let others: Vec<&str> =
+            secrets.lines().filter(|line| !line.starts_with(&format!("{name}="))).collect();
+        fs::write(path, format!("{}\n{name}={value}\n", others.join("\n"))).unwrap();
     }
 
     pub(super) fn add_archive(&mut self) {

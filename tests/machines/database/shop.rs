@@ -5,6 +5,8 @@ use std::fs;
 use std::net::TcpListener;
 use std::time::Instant;
 
+use serde_json::Value;
+
 use super::customer::{Customer, request};
 use super::{PEOPLE, SERVERS, await_roles};
 use crate::support::builder::BUILDER;
@@ -24,6 +26,7 @@ pub(super) struct Shop {
     pub(super) servers: BTreeMap<String, String>,
     /// The file, with `HOSTS` in place of the servers.
     pub(super) file: String,
+    secrets: BTreeMap<&'static str, String>,
     rented: usize,
 }
 
@@ -52,22 +55,24 @@ impl Shop {
             cluster,
             servers: BTreeMap::new(),
             file,
+            secrets: BTreeMap::new(),
             rented: 0,
         };
-        shop.set_password("first $ecret\"");
+        shop.set_secret("DB_PASSWORD", "first $ecret\"");
+        shop.set_secret("BACKUP_PASSWORD", "kept");
+        shop.set_secret("BACKUP_SSH_KEY", &fs::read_to_string(installed("debian-12/key")).unwrap());
+        shop.set_secret("HOOK", &shop.webhook.url());
         for _ in SERVERS {
             shop.rent();
         }
         shop
     }
 
-    pub(super) fn set_password(&self, password: &str) {
-        let key = fs::read_to_string(installed("debian-12/key")).unwrap();
-        let secrets = format!(
-            "DB_PASSWORD='{password}'\nBACKUP_PASSWORD=kept\nBACKUP_SSH_KEY='{key}'\n{}",
-            self.webhook.secrets()
-        );
-        fs::write(self.cluster.desk().join("secrets.env"), secrets).unwrap();
+    pub(super) fn set_secret(&mut self, name: &'static str, value: &str) {
+        self.secrets.insert(name, value.to_owned());
+        let lines: Vec<String> =
+            self.secrets.iter().map(|(name, value)| format!("{name}='{value}'\n")).collect();
+        fs::write(self.cluster.desk().join("secrets.env"), lines.concat()).unwrap();
     }
 
     /// Adds an empty server with a new name and address to the file, and returns its name.
@@ -107,6 +112,11 @@ impl Shop {
     pub(super) fn deploy(&self, options: &str) -> String {
         self.write();
         self.cluster.ends_with(0, &format!("deploy --yes {SECRETS} {options}"))
+    }
+
+    pub(super) fn status(&self) -> Value {
+        serde_json::from_slice(&self.cluster.rancher_gen("status --format json").output().unwrap().stdout)
+            .unwrap()
     }
 
     pub(super) fn visit(&self, server: &str) {

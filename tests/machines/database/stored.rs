@@ -21,7 +21,10 @@ fn record(sample: &Path) {
     let mut servers = Servers::new(1, SFTP);
     servers.edit("databases:", NOTES);
     let released = |servers: &Servers, words: &str| run_released(&servers.cluster, NEWEST_RELEASE, words);
-    servers.cluster.run("s1", "mkdir /srv/notes && cd /srv/notes && echo kept >'a note' && chown 7 'a note' && ln -s 'a note' link");
+    servers.cluster.run(
+        "s1",
+        "mkdir /srv/notes && cd /srv/notes && echo kept >'a note' && chown 7 'a note' && ln -s 'a note' link",
+    );
     servers.add_archive();
     released(&servers, &format!("deploy --yes {SECRETS}"));
     servers.edit("infinity", "inf");
@@ -30,7 +33,9 @@ fn record(sample: &Path) {
     released(&servers, "run backup-db");
     released(&servers, "run backup-notes");
     servers.sql("s1", "insert into orders values (3)");
-    let segment = servers.cluster.run("s1", "runuser -u postgres -- psql -p 15432 -Atc 'select pg_walfile_name(pg_switch_wal())'");
+    let segment = servers
+        .cluster
+        .run("s1", "runuser -u postgres -- psql -p 15432 -Atc 'select pg_walfile_name(pg_switch_wal())'");
     servers.cluster.wait_for(STORAGE, &format!("find backups -name '{segment}-*.zst' | grep -q ."));
 
     let parts = tempfile::tempdir().unwrap();
@@ -40,8 +45,12 @@ fn record(sample: &Path) {
     // The secrets have the key of the lab.
     let records = "tar -C / -c --exclude='secrets*' --exclude=processes --exclude=jobs --exclude=cache --exclude=mesh \
         --exclude=member-key var/lib/rancher-gen";
-    for (machine, command, name) in [("s1", records, "records.tar"), (STORAGE, "tar -c backups", "storage.tar")] {
-        run(servers.cluster.machines[machine].command(command).stdout(File::create(parts.path().join(name)).unwrap()));
+    for (machine, command, name) in
+        [("s1", records, "records.tar"), (STORAGE, "tar -c backups", "storage.tar")]
+    {
+        run(servers.cluster.machines[machine]
+            .command(command)
+            .stdout(File::create(parts.path().join(name)).unwrap()));
     }
     run(program("tar").arg("-czf").arg(sample).arg(".").current_dir(parts.path()));
 }
@@ -68,7 +77,8 @@ fn stored_records_backups_and_archives_open_whole() {
         assert_eq!(cluster.run("s1", FILES), stored("files.txt"));
 
         let id = cluster.run("s1", "/etc/rancher-gen/backup.sh list db | cut -d' ' -f2");
-        let as_postgres = |words: &str| format!("runuser -u postgres -- psql -p 15432 -qAt -v ON_ERROR_STOP=1 {words}");
+        let as_postgres =
+            |words: &str| format!("runuser -u postgres -- psql -p 15432 -qAt -v ON_ERROR_STOP=1 {words}");
         cluster.ends_with(0, &format!("restore db --fetch db.sql --backup {id}"));
         cluster.run("s1", &as_postgres("-c 'create database rescue'"));
         unpack("s1", &as_postgres("rescue"), "db.sql");

@@ -81,13 +81,17 @@ fn a_fetched_dump_and_a_copy_give_rows_back_and_leave_the_running_database_alone
 
     assert_says(&shop.ends_with(0, "restore db --fetch shop.sql"), "its database shop");
     shop.ends_with(0, "restore db --fetch wiki.sql --database wiki");
-    assert_says(&shop.ends_with(1, "restore db --fetch none.sql --database none"), "shop, template_postgis, wiki");
+    assert_says(
+        &shop.ends_with(1, "restore db --fetch none.sql --database none"),
+        "shop, template_postgis, wiki",
+    );
     shop.as_owner("create database rescue");
     for file in ["shop.sql", "wiki.sql"] {
         shop.as_owner(&format!("\\connect rescue\n{}", fs::read_to_string(desk.join(file)).unwrap()));
     }
     assert_eq!([shop.as_owner("\\connect rescue\ntable orders"), page(&shop, "rescue")], ["1", "saved"]);
-    let stored = "/etc/rancher-gen/backup.sh restic db dump latest /dump | docker exec -i db psql -U shop -d rescue";
+    let stored =
+        "/etc/rancher-gen/backup.sh restic db dump latest /dump | docker exec -i db psql -U shop -d rescue";
     assert_says(&shop.cluster.run("d1", &format!("! {stored} 2>&1")), "so it has not run");
 
     assert_says(&shop.ends_with(0, "restore db --yes --beside"), &format!("{COPY} read-copy db"));

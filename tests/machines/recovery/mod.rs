@@ -2,6 +2,7 @@
 
 mod long_dumps;
 mod long_obstacles;
+mod long_passwords;
 mod long_tasks;
 pub(crate) mod shop;
 

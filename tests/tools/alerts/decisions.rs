@@ -122,6 +122,21 @@ fn deployments_and_boots_are_silent_for_a_while() {
 }
 
 #[test]
+fn a_late_archive_is_an_alert_at_once_also_across_a_deployment_and_a_failover() {
+    check(
+        1,
+        &[("begin locked; fails 1 db archive; pass 2; heals 1; pass 3", "1 n-1 +n-1:db; 5 n-1 -n-1:db;")],
+    );
+    check(
+        3,
+        &[(
+            "fails 2 db archive; pass 1; heals 2; fails 3 db archive; pass 5; heals 3; pass 3",
+            "1 n-1 +n-2:db; 2 n-1 +n-3:db; 9 n-1 -n-2:db -n-3:db;",
+        )],
+    );
+}
+
+#[test]
 fn the_working_watchers_do_not_hide_a_broken_one_from_the_heartbeat() {
     check(
         4,

@@ -134,7 +134,10 @@ fn a_received_file_a_local_repository_and_a_load_stop_at_the_reserve() {
         setup,
         &[
             ("(receive </dev/null); ls work", "…the work was stopped…cannot be stored in ~/work"),
-            ("REPOSITORY=~/a store_or_make_room row mark ~/b/data", "…pruned\npruned\n…seems to be full…the work was stopped…"),
+            (
+                "REPOSITORY=~/a store_or_make_room row mark ~/b/data",
+                "…pruned\npruned\n…seems to be full…the work was stopped…",
+            ),
             (
                 "echo id >work/staged; SCRIPTS[discard]=drop; (METHOD=in-place load); cat scripts",
                 "…the work was stopped…keeps its current data\ndiscard",

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use rancher_topology::Topology;
 use rancher_topology::topology::Sources;
 
-use super::stored_secrets;
 use super::balancers::Balancers;
 use super::execute::{Confirm, NodesKind, Outcome, Session, aws, open_firewalls};
 use super::history::{Deployment, Version};
@@ -19,6 +18,7 @@ use super::request::{Maintenance, Options, Request, Source};
 use super::rollback::Earlier;
 use super::secrets::Secrets;
 use super::simulation::SimulatedNodes;
+use super::stored_secrets;
 use super::survey::{Machine, identify, newest_history};
 use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
@@ -329,7 +329,8 @@ impl<'t> Cluster<'t> {
             }
         };
         let holder = if options.dry_run { None } else { Some(holder::own()) };
-        let nodes = &Installer::new(connection, holder, request.installer_options(options, &version.topology));
+        let nodes =
+            &Installer::new(connection, holder, request.installer_options(options, &version.topology));
         let notice = |text: &str| progress.notice(text);
         // This waits for new nodes, so it comes before the question to the load balancers.
         let bucket = match connection.systems_manager() {

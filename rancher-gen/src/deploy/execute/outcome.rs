@@ -102,7 +102,9 @@ impl Outcome {
         let mut nodes_by_secret = BTreeMap::<String, BTreeSet<&str>>::new();
         let restored = stored_secrets::changed_by_deploy(topology);
         for node in nodes_with_secrets {
-            for name in self.survey.of(node).pending.changed_secrets.iter().filter(|name| !restored.contains(*name)) {
+            for name in
+                self.survey.of(node).pending.changed_secrets.iter().filter(|name| !restored.contains(*name))
+            {
                 nodes_by_secret
                     .entry(differences::secret(topology, name))
                     .or_default()

@@ -11,8 +11,8 @@ use rancher_topology::Topology;
 use rancher_topology::topology::Backup;
 use serde::{Deserialize, Serialize};
 
-use super::stored_secrets::changed_by_deploy;
 use super::refusal::{Consent, Refusal};
+use super::stored_secrets::changed_by_deploy;
 pub(super) use maintenance::database;
 pub use maintenance::{DatabaseCopy, Maintenance, Promotion, Reboot};
 pub use options::{Operation, Options};

@@ -23,7 +23,9 @@ impl Step for PasswordStep {
         for (node, names) in &self.nodes {
             let names = listed(names);
             let text = match self.request {
-                ChangePasswords::OfDatabases => format!("changes the password in {names}, and logs in with it"),
+                ChangePasswords::OfDatabases => {
+                    format!("changes the password in {names}, and logs in with it")
+                }
                 ChangePasswords::AddToBackups => format!("lets both passwords open the backups of {names}"),
                 ChangePasswords::RetireFromBackups => {
                     format!("removes the former password from the backups of {names}")

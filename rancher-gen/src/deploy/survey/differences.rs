@@ -14,7 +14,12 @@ impl Survey {
     /// True if a secret gets another value on a node, in this deployment or in an unfinished one.
     pub(in crate::deploy) fn is_changing(&self, secret: &str) -> bool {
         self.members().any(|(_, machine)| {
-            machine.pending.changed_secrets.iter().chain(&machine.pending.unfinished_secrets).any(|name| name == secret)
+            machine
+                .pending
+                .changed_secrets
+                .iter()
+                .chain(&machine.pending.unfinished_secrets)
+                .any(|name| name == secret)
         })
     }
 }

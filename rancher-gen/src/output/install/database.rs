@@ -20,7 +20,7 @@ const CERTIFICATE_SCRIPT: &str = "/etc/etcd/certificate.sh";
 const UNITS: &str = "/etc/systemd/system";
 
 /// The files of `templates/postgres/member`.
-const MODULES: [&str; 20] = [
+const MODULES: [&str; 22] = [
     "__main__",
     "archive",
     "conversion",

@@ -258,7 +258,9 @@ impl<'a> Transition<'a> {
         let PlanInput { topology, request, options, .. } = self.input;
         if !request.interruptible_services(options, topology).iter().any(|name| name == service) {
             plan.refuse(obstacle.unless(IN_SPITE_OF_THIS, Consent::Interrupt(vec![service.to_owned()])));
-        } else if options.interrupt.iter().any(|name| name == service) && !plan.warnings.contains(&obstacle.reason) {
+        } else if options.interrupt.iter().any(|name| name == service)
+            && !plan.warnings.contains(&obstacle.reason)
+        {
             // The user can have added the option for a short outage.
             plan.warnings.push(obstacle.reason);
         }

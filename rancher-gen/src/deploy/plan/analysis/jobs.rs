@@ -46,7 +46,8 @@ pub(in crate::deploy::plan) fn reruns(
 pub(super) fn sets_new_password(input: PlanInput<'_>, job: ServiceId) -> bool {
     let Some(cluster) = input.topology.database_cluster_of(job) else { return false };
     let earlier = input.survey.earlier.iter().flat_map(|old| &old.database_clusters);
-    let earlier_users: Vec<_> = earlier.filter(|old| old.name == cluster.name).flat_map(|old| &old.users).collect();
+    let earlier_users: Vec<_> =
+        earlier.filter(|old| old.name == cluster.name).flat_map(|old| &old.users).collect();
     cluster.users.iter().any(|user| {
         input.survey.is_changing(&user.password)
             || earlier_users.iter().any(|old| old.name == user.name && old.password != user.password)

@@ -193,7 +193,8 @@ fn add_secrets(input: PlanInput<'_>, plan: &mut Plan) {
     if !changed.is_empty() {
         let names = listed(&Vec::from_iter(changed));
         if input.request.is_rollback() && !reverted.is_empty() {
-            plan.notes.push(format!("these secrets go back to their values from before the failure: {names}"));
+            plan.notes
+                .push(format!("these secrets go back to their values from before the failure: {names}"));
             reverted.clear();
         } else {
             plan.notes.push(format!("these secrets get a new value: {names}"));

@@ -2,7 +2,8 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, logins, members, mesh, passwords, removals, sites,
+    certificates, firewalls, images, installations, kubernetes, logins, members, mesh, passwords, removals,
+    sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 

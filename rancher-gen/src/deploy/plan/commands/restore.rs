@@ -4,7 +4,8 @@
 
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::phases::{
-    certificates, firewalls, images, installations, kubernetes, members, mesh, passwords, removals, restore, sites,
+    certificates, firewalls, images, installations, kubernetes, members, mesh, passwords, removals, restore,
+    sites,
 };
 use crate::deploy::plan::{PlanInput, Schedule};
 

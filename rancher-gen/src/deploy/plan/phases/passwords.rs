@@ -21,7 +21,8 @@ pub(in crate::deploy::plan) fn change(rollout: &Rollout<'_>, schedule: &mut Sche
     refuse_change_during_move(rollout, schedule);
 
     // The backups come first, because their failure leaves all clients working.
-    let services = append(input, ChangePasswords::AddToBackups, |pending| &pending.backup_passwords, schedule);
+    let services =
+        append(input, ChangePasswords::AddToBackups, |pending| &pending.backup_passwords, schedule);
     if !services.is_empty() && !input.request.is_rollback() {
         schedule.plan.notes.push(format!(
             "keep the new password of the backups outside the cluster too. Only it will open the backups of {}, \
@@ -29,7 +30,9 @@ pub(in crate::deploy::plan) fn change(rollout: &Rollout<'_>, schedule: &mut Sche
             listed(&Vec::from_iter(services))
         ));
     }
-    for container in append(input, ChangePasswords::OfDatabases, |pending| &pending.database_passwords, schedule) {
+    for container in
+        append(input, ChangePasswords::OfDatabases, |pending| &pending.database_passwords, schedule)
+    {
         let reason = "it gets a new password, so a client cannot open connections until it is replaced";
         schedule.plan.interrupt(service_of(container), None, reason.to_owned());
     }
@@ -38,7 +41,12 @@ pub(in crate::deploy::plan) fn change(rollout: &Rollout<'_>, schedule: &mut Sche
 /// A skipped node still needs the former password.
 pub(in crate::deploy::plan) fn retire(input: PlanInput<'_>, schedule: &mut Schedule) {
     if !input.survey.machines.iter().any(|machine| machine.is_skipped) {
-        append(input, ChangePasswords::RetireFromBackups, |pending| &pending.former_backup_passwords, schedule);
+        append(
+            input,
+            ChangePasswords::RetireFromBackups,
+            |pending| &pending.former_backup_passwords,
+            schedule,
+        );
     } else if input.survey.members().any(|(_, machine)| !machine.pending.former_backup_passwords.is_empty()) {
         let note = "the former password still opens the backups, until a deployment reaches all nodes";
         schedule.plan.notes.push(note.to_owned());
@@ -75,8 +83,7 @@ fn refuse_different_values(input: PlanInput<'_>, schedule: &mut Schedule) {
     let retires = !request.is_rollback()
         && machines.iter().any(|machine| !machine.pending.former_backup_passwords.is_empty());
     for secret in stored_secrets::changed_by_deploy(topology) {
-        let is_changing = survey.is_changing(&secret)
-            || retires && secret.starts_with(Backups::PASSWORD);
+        let is_changing = survey.is_changing(&secret) || retires && secret.starts_with(Backups::PASSWORD);
         if is_changing && has_several_values(&machines, &secret) {
             let reason = format!(
                 "The nodes have different values of {}, and a database or the backups can keep only one.\n\
@@ -93,7 +100,9 @@ fn refuse_change_during_move(rollout: &Rollout<'_>, schedule: &mut Schedule) {
     let PlanInput { topology, survey, .. } = rollout.input;
     for data_move in &rollout.data.moves {
         let name = &data_move.folder.service;
-        let Some(id) = topology.service_ids().find(|id| topology[*id].name.as_str() == name) else { continue };
+        let Some(id) = topology.service_ids().find(|id| topology[*id].name.as_str() == name) else {
+            continue;
+        };
         let mut machines = vec![survey.of(data_move.to)];
         machines.extend(survey.machines.iter().filter(|machine| machine.host == data_move.from));
         for secret in stored_secrets::of_service(topology, id) {
