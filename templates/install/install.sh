@@ -92,13 +92,15 @@
 #                                `revert` a new port or endpoint, or `leave` the mesh
 #   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
-#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, spans, locales, receive,
-#                                freeze, halt, renew, begin or end SERVICE; stage, replace, exchange or load SERVICE CHOICE; stop or
-#                                resume NAMES
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, spans, locales, room, receive,
+#                                freeze, halt, renew, begin or end SERVICE; stage, copy, replace, exchange or load SERVICE CHOICE;
+#                                stop or resume NAMES
 #   --members WORDS              a change of members, as one argument: add, promote or remove SERVICE MEMBER ADDRESS; stop, reset or
 #                                join SERVICE; export-key or import-key
 #   --database WORDS             a change of a member of a database, as one argument: lead or renew SERVICE; found SERVICE STORE; copy
 #                                SERVICE CHOICE
+#   --passwords WORK             `change` them in the running containers, `add` a new one to the backups, or `retire` the former ones
+#                                there
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is

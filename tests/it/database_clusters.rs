@@ -127,7 +127,6 @@ fn an_archive_needs_a_storage_that_pgbackrest_can_use() {
         ("to: 's3:https://s3.example.com/shop'", None),
         ("to: 's3://shop-backups', region: eu-west-1", None),
         ("to: 's3://shop-backups'", Some("needs the region")),
-        ("to: 's3:https://s3.amazonaws.com/shop-backups'", Some("needs the region")),
         ("to: 's3:https://s3.example.com/shop/v1.0'", None),
         ("to: 's3:https://s3.example.com/backups.example.com'", Some("a dot in its name")),
         ("to: 's3://backups.example.com', region: eu-west-1", Some("a dot in its name")),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
+use rancher_topology::document::Deploy;
 use rancher_topology::rollout::initial_secrets;
 use rancher_topology::rollout::planning::password_scripts;
 use rancher_topology::topology::{Backups, ServiceId};
@@ -11,7 +12,7 @@ use rancher_topology::topology::{Backups, ServiceId};
 pub(super) fn of_service(topology: &Topology, id: ServiceId) -> Vec<String> {
     let mut names: Vec<String> = initial_secrets(topology, id).iter().map(ToString::to_string).collect();
     names.extend(topology.backup_of(id).map(|backup| backup.secret(Backups::PASSWORD)));
-    if let Some(cluster) = topology.database_with_server(id) {
+    for cluster in topology.database_clusters.iter().filter(|cluster| cluster.server == id) {
         names.extend(cluster.users.iter().map(|user| user.password.to_string()));
     }
     names
@@ -23,8 +24,13 @@ pub(super) fn changed_by_hand(topology: &Topology) -> BTreeSet<String> {
     services.flat_map(|id| initial_secrets(topology, id)).map(|name| name.to_string()).collect()
 }
 
-/// Returns the secrets whose copies a deployment changes. A rollback can change them back, so it restores these and no others.
+/// Returns the secrets whose copies a deployment changes.
 pub(super) fn changed_by_deploy(topology: &Topology) -> BTreeSet<String> {
     let all: BTreeSet<String> = topology.service_ids().flat_map(|id| of_service(topology, id)).collect();
     &all - &changed_by_hand(topology)
+}
+
+/// A rollback restores a secret only if it can change the copies back. A node takes each value from Parameter Store anew.
+pub(super) fn restored_by_rollback(topology: &Topology) -> BTreeSet<String> {
+    if *topology.deploy == Deploy::SystemsManager { BTreeSet::new() } else { changed_by_deploy(topology) }
 }

@@ -16,7 +16,8 @@ pub struct Backups {
     /// The retention period of a backup. Default: `30d`.
     #[serde(default)]
     pub keep: Option<Days>,
-    /// The region of the bucket, for a provider of S3 that requires it: `fr-par`. Default: restic asks the server.
+    /// The region of the bucket, for a provider of S3 that requires it: `fr-par`. Default: restic asks the server,
+    /// and an archive takes it from a host such as `s3.fr-par.scw.cloud`, or else uses `us-east-1`.
     #[serde(default)]
     pub region: Option<Spanned<Name>>,
     /// The storage server that `to` refers to, if this file describes that server: `minio:9000`. Default: an

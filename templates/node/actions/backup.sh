@@ -16,6 +16,7 @@ backup_action() { # ACTION OPERANDS
     aside/2) report_aside "$2" ;;
     spans/2) load_secrets && list_spans "$2" ;;
     locales/2) load_secrets && check_locales "$2" ;;
+    room/2) load_secrets && check_room_of_member "$2" ;;
     halt/2) control_member stop "$2" ;;
     renew/2) load_secrets && forget_aside "$2" && renew_member "$2" ;;
     receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;

@@ -42,6 +42,7 @@ declare -A ACTIONS=(
     [backup]='1 backup_option changes'
     [members]='1 members_option changes'
     [database]='1 database_option changes'
+    [passwords]='1 passwords_action changes'
     [await-servers]='1 await_servers changes'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'

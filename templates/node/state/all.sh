@@ -23,6 +23,8 @@ RECORDS_TO_FORGET=(
     'last-switch'
     'member-key'
     'former-secrets'
+    'earlier-secrets'
+    'passwords'
     'images'
     'builds'
     'running-builds'

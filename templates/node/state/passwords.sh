@@ -15,6 +15,8 @@ known_passwords() { # FILE VALUES
     } | awk 'NF && !seen[$0]++'
 }
 
+is_first_password() { [ "$(head -n 1 "$PASSWORDS/$1")" = "$(printf %s "$2" | base64 -w0)" ]; } # FILE VALUE
+
 record_passwords() { write_private "$PASSWORDS/$1" "$(known_passwords "$@")"; } # FILE VALUES
 
 forget_passwords() { remove_for_good "$PASSWORDS/$1"; } # FILE

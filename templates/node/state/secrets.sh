@@ -54,7 +54,8 @@ EARLIER_SECRETS=$STATE/earlier-secrets
 
 record_earlier_secrets() {
     local name FILLED
-    if [ -z "$HOLDER" ]; then return; fi
+    # With that option, a person has changed a password in its database, so a rollback could not change it back.
+    if [ -z "$HOLDER" ] || accepts database-password; then return; fi
     for name in "${!REPLACED_VALUES[@]}"; do
         if [ -e "$EARLIER_SECRETS/$name" ]; then continue; fi
         FILLED=$name= && encode quoted "${REPLACED_VALUES[$name]}"

@@ -98,8 +98,9 @@ def perform(words: list[str]) -> None:
             recovery.stage_folder(Path(path))
         case ["exchange", path]:
             recovery.exchange(Path(path))
-        case ["set-aside", path]:
+        case ["check-room"]:
             room.expect_for_copy_of_leader()
+        case ["set-aside", path]:
             recovery.set_aside(Path(path))
         case ["start-copy", name, target]:
             recovery.start_copy(name, parse_time(target))

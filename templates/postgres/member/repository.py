@@ -132,7 +132,8 @@ class Repository:
             if re.search(r"CryptoError|FormatError", status["message"]):
                 password = ARCHIVE["secrets"]["password"]
                 raise MemberError(
-                    f"{password} does not open the archive {stanza['name']}. Finish the deployment that changes it, or deploy the value that does"
+                    f"{password} does not open the archive {stanza['name']}. Finish the deployment that changes it, "
+                    "or move that archive's folders away"
                 )
             if status["code"] == 99:
                 raise MemberError(status["message"])

@@ -37,7 +37,8 @@ def expect_for_copy_of_leader() -> None:
 
 
 def remove(folder: Path) -> None:
-    if standalone.is_running(folder):
+    # This fails if no server runs.
+    with contextlib.suppress(MemberError):
         standalone.control(folder, "stop", "--mode=immediate")
     # Without this file, no server starts on the rest of an interrupted removal.
     (folder / "data/global/pg_control").unlink(missing_ok=True)
@@ -86,7 +87,7 @@ def protect_reserve() -> None:
             continue
         writers = writers_of(folder)
         # A staged copy that is complete waits for its exchange.
-        if not writers:
+        if folder == STAGED and not writers:
             continue
         mark_of_eviction(folder).touch()
         for pid in writers:

@@ -1,4 +1,4 @@
-"""Writes one file into the storage of the archive, for which pgBackRest has no command. Rendered by rancher-gen."""
+"""Writes one file into the storage of the archive. pgBackRest 2.60 has removed `repo-put`. Rendered by rancher-gen."""
 
 import base64
 import hashlib

@@ -74,11 +74,20 @@ fn a_deployment_changes_the_stored_copy_of_a_password_and_its_rollback_changes_i
     shop.expect(&saved);
     assert_eq!(
         (working(&shop, &PASSWORDS), opening(&shop, &OF_BACKUPS)),
-        (vec![PASSWORDS[1]], vec!["second"])
+        (vec![PASSWORDS[1]], vec!["second", "third"])
     );
 
+    // The files that the restore has set aside have the password of their time.
+    deploy(&shop, 0, "PASSWORD=third\nBACKUP_PASSWORD=of-production", "");
+    shop.ends_with(0, "restore db --yes --undo");
+    assert_eq!(
+        (working(&shop, &PASSWORDS), opening(&shop, &OF_BACKUPS)),
+        (vec!["third"], vec!["of-production"])
+    );
+    assert_says(&deploy(&shop, 1, "PASSWORD=by-hand", "--skip d1"), "db is skipped");
+
     shop.as_owner("alter role shop password 'by-hand'");
-    assert_says(&deploy(&shop, 1, "PASSWORD=third", ""), "--accept database-password");
+    assert_says(&deploy(&shop, 1, "PASSWORD=unknown", ""), "--accept database-password");
     deploy(&shop, 0, "PASSWORD=by-hand", "");
     assert_eq!(working(&shop, &PASSWORDS), ["by-hand"]);
 
@@ -86,5 +95,5 @@ fn a_deployment_changes_the_stored_copy_of_a_password_and_its_rollback_changes_i
     let secrets = format!("BACKUP_PASSWORD=third\nBACKUP_SSH_KEY='{key}\n'");
     assert_says(&deploy(&shop, 1, &secrets, "--accept backup-password"), "--accept backup-login");
     shop.save();
-    assert_eq!(opening(&shop, &OF_BACKUPS), ["second"]);
+    assert_eq!(opening(&shop, &OF_BACKUPS), ["of-production"]);
 }

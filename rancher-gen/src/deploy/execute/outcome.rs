@@ -100,7 +100,7 @@ impl Outcome {
         }
 
         let mut nodes_by_secret = BTreeMap::<String, BTreeSet<&str>>::new();
-        let restored = stored_secrets::changed_by_deploy(topology);
+        let restored = stored_secrets::restored_by_rollback(topology);
         for node in nodes_with_secrets {
             for name in
                 self.survey.of(node).pending.changed_secrets.iter().filter(|name| !restored.contains(*name))

@@ -269,7 +269,7 @@ refusals! {
     },
     SplitPassword {
         id: "split-password",
-        cause: "The password of a database or of backups would change while its service moves, or while the nodes have different values.",
+        cause: "The password of a database or of backups would change while its service moves, is restored or is skipped, or while the nodes have different values.",
         acceptance: Acceptance::Nothing
     },
     DockerRules {

@@ -12,7 +12,7 @@ use rancher_topology::topology::Backup;
 use serde::{Deserialize, Serialize};
 
 use super::refusal::{Consent, Refusal};
-use super::stored_secrets::changed_by_deploy;
+use super::stored_secrets::restored_by_rollback;
 pub(super) use maintenance::database;
 pub use maintenance::{DatabaseCopy, Maintenance, Promotion, Reboot};
 pub use options::{Operation, Options};
@@ -206,7 +206,8 @@ impl Request {
 
     /// Returns the options that each call of `install.sh` gets.
     pub(super) fn installer_options(&self, options: &Options, topology: &Topology) -> Vec<String> {
-        let restored_secrets = if self.is_rollback() { changed_by_deploy(topology) } else { BTreeSet::new() };
+        let restored_secrets =
+            if self.is_rollback() { restored_by_rollback(topology) } else { BTreeSet::new() };
         let mut words = Vec::new();
         if let Some(mode) = &options.mode {
             words.extend(["--mode", mode]);

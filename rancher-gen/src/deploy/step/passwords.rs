@@ -13,7 +13,7 @@ const ACTION: &str = "change-passwords";
 
 pub(in crate::deploy) struct PasswordStep {
     pub(in crate::deploy) request: ChangePasswords,
-    /// Each node with its containers, or with its services that have backups.
+    /// Each node with its services that keep a copy.
     pub(in crate::deploy) nodes: Vec<(NodeId, Vec<String>)>,
 }
 

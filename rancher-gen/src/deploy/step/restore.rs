@@ -86,6 +86,7 @@ impl RestoreStep {
                 format!("stops {service}, and dumps its data with the old image and without a network")
             }
             RestoreAction::CheckLocales { service } => format!("checks the locales for {service}"),
+            RestoreAction::CheckRoom { service } => format!("checks the room for a copy of {service}"),
             RestoreAction::Halt { service } => format!("stops {service}"),
             RestoreAction::Exchange { service, .. } => {
                 format!(

@@ -108,7 +108,11 @@ pub(super) fn run_request_with_scripts(
     options: &Options,
 ) -> (Outcome, Report, String) {
     let log = ScriptLog::default();
-    let installer = Installer::new(&log, Some("HOLDER".to_owned()), request.installer_options(options));
+    let installer = Installer::new(
+        &log,
+        Some("HOLDER".to_owned()),
+        request.installer_options(options, &version.topology),
+    );
     IN_ORDER.set(true);
     let (outcome, report) = run_session(&Recorded { nodes, installer }, version, request, options);
     IN_ORDER.set(false);

@@ -223,6 +223,8 @@ pub(crate) enum RestoreAction {
     Load { service: String, choice: Choice },
     /// Before an upgrade, gives a member its locales, and compares them with those of the installed version.
     CheckLocales { service: String },
+    /// Checks that a member has room for the data of its leader, beside its own.
+    CheckRoom { service: String },
     /// Stops a member of a database whose data is replaced as a whole.
     Halt { service: String },
     /// Gives the only running member the staged copy, and lets it lead.
@@ -252,6 +254,7 @@ impl NodeRequest for RestoreAction {
             Self::Replace { service, choice } => format!("replace {service} {choice}"),
             Self::Load { service, choice } => format!("load {service} {choice}"),
             Self::CheckLocales { service } => format!("locales {service}"),
+            Self::CheckRoom { service } => format!("room {service}"),
             Self::Halt { service } => format!("halt {service}"),
             Self::Exchange { service, choice } => format!("exchange {service} {choice}"),
             Self::Renew { service } => format!("renew {service}"),

@@ -37,7 +37,7 @@ pub(crate) struct PendingChanges {
     pub(crate) reverted_secrets: Vec<String>,
     /// The secrets that an unfinished deployment has begun to change.
     pub(crate) unfinished_secrets: Vec<String>,
-    /// The running containers that keep another password than the new folder has.
+    /// The services whose running containers keep another password than the new folder has.
     pub(crate) database_passwords: Vec<String>,
     /// The services whose backups get a new password.
     pub(crate) backup_passwords: Vec<String>,

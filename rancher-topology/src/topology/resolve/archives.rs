@@ -98,8 +98,6 @@ fn check_bucket(topology: &Topology, service: ServiceId, archive: Archive) -> Re
 
 /// The archive is inside the folder of the dumps, so a rename and the policy of a bucket cover both.
 fn locate(section: &document::Backups, repository: &str) -> Result<Archive, Problem> {
-    const NO_REGION: Problem =
-        ("pgBackRest needs the region of the bucket", "add it under `backups`: `region: eu-central-1`");
     const NO_SERVER: Problem =
         ("an archive needs a bucket or an SFTP server", "change `to` under `backups`, or remove `archive`");
     let region = section.region.as_ref().map(ToString::to_string);
@@ -124,7 +122,6 @@ fn locate(section: &document::Backups, repository: &str) -> Result<Archive, Prob
             "pgBackRest reaches a bucket only through HTTPS",
             "write `s3:https://HOST/BUCKET` in `to` under `backups`",
         )),
-        (Storage::S3(host, _), None) if host.eq_ignore_ascii_case("s3.amazonaws.com") => Err(NO_REGION),
         (Storage::S3(host, port), region) => {
             let region = region.or_else(|| region_of_host(host));
             Ok(of_bucket(host.clone(), *port, region.unwrap_or_else(|| "us-east-1".to_owned())))
@@ -133,7 +130,10 @@ fn locate(section: &document::Backups, repository: &str) -> Result<Archive, Prob
             let country = if region.starts_with("cn-") { ".cn" } else { "" };
             Ok(of_bucket(format!("s3.{region}.amazonaws.com{country}"), 443, region))
         }
-        (Storage::Aws(_), None) => Err(NO_REGION),
+        (Storage::Aws(_), None) => Err((
+            "pgBackRest needs the region of the bucket",
+            "add it under `backups`: `region: eu-central-1`",
+        )),
     }
 }
 

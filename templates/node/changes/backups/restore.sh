@@ -161,6 +161,7 @@ replace_data() { # SERVICE
         paths+=("$(readlink -m "$path")")
     done
     begin_restore "$1"
+    if is_staged "$1" undo || [[ $(backup_setting "$HERE" "$1" METHOD) != dump ]]; then expect_former_passwords "$1"; fi
     forget_staged "$1"
     for at in "${!folders[@]}"; do
         path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)

@@ -40,11 +40,26 @@ check_backup_secrets() {
     for service in $(services_with_storage); do
         password=$(replaced_secrets_of "$service" BACKUP_PASSWORD)
         logins=$(replaced_secrets_of "$service" BACKUP_SSH_KEY BACKUP_ACCESS_KEY_ID BACKUP_SECRET_ACCESS_KEY)
-        if [ -n "$password" ] || has_known_passwords "backups/$service"; then report_text former-backup-passwords "$service"; fi
+        if [ -n "$password" ] || has_former_password "$service"; then report_text former-backup-passwords "$service"; fi
         if [ -z "$password$logins" ]; then continue; fi
-        if [ -n "$password" ]; then report_text backup-passwords "$service"; fi
+        if [ -n "$password" ]; then report_text backup-passwords "$service" && check_same_storage "$service" "$password"; fi
         for store in $(stores_of "$service"); do check_store "$service" "$store" "$password" "${logins//$'\n'/ and }"; done
     done
+}
+
+# After a rollback, the installed password is the first one again. The user may have kept only the other one, so that stays.
+has_former_password() { # SERVICE
+    local name
+    has_known_passwords "backups/$1" || return
+    name=BACKUP_PASSWORD$(backup_setting "$HERE" "$1" SECRET_SUFFIX)
+    ! is_first_password "backups/$1" "${SECRET_VALUES[$name]-}"
+}
+
+check_same_storage() { # SERVICE, and the name of the new PASSWORD
+    local former
+    former=$(backup_setting "$ETC" "$1" REPOSITORY)
+    if [ "$former" = "$(backup_setting "$HERE" "$1" REPOSITORY)" ]; then return; fi
+    password_problem backup-password "the backups in $former would keep the present $2, which this node then forgets. Change it before the storage"
 }
 
 check_store() { # SERVICE STORE, and the names of the PASSWORD and of the LOGIN if they are new
@@ -57,25 +72,28 @@ check_store() { # SERVICE STORE, and the names of the PASSWORD and of the LOGIN 
         return
     elif has_line "$told" 'opens with none'; then
         password_problem backup-password "neither the present $3 nor the new one opens $subject. Deploy the value that does first"
-    elif has_line "$told" 'opens with another' && [ "$ACTION" != inspect ]; then
+    elif has_line "$told" 'opens with another' && ! is_survey; then
         password_problem backup-password "the new $3 does not open $subject. Only \`rancher-gen deploy\` changes it there"
     elif has_line "$told" 'opens with another' && [[ ${SECRET_VALUES[$3]} == *[$'\r\n']* ]]; then
         password_problem backup-password "the new $3 has a line break, so restic cannot add it to $subject"
     fi
-    if [[ -n $3 && $ACTION == inspect ]] && { has_line "$told" 'is shared' || { [ "$2" = backups ] && is_other_machine; }; }; then
+    if [ -n "$3" ] && is_survey && { has_line "$told" 'is shared' || { [ "$2" = backups ] && is_other_machine; }; }; then
         password_problem shared-backups "another cluster, such as a clone or its original, can be using $subject with the present $3. Give one of them another \`to\` under \`backups\` first"
     fi
 }
 
+# Fails if the user has accepted an error, and a later deployment can still make the change.
 change_stores() { # add|retire SERVICE
-    local store told
+    local store told code=0
     for store in $(stores_of "$2"); do
         if waiting_for "the $store of $2, and any backup that is running" '' change_quietly call_store "$1" "$2" "$store"; then continue; fi
         told="the password of the $store of $2 cannot be changed: $(printf %s "$told" | without_secrets)"
         if refuses backup-password; then die "$told"; fi
         say "  note: $told"
+        if [[ $told != *'no known password opens'* ]]; then code=1; fi
     done
     report changed true
+    return "$code"
 }
 
 add_backup_passwords() {
@@ -87,13 +105,13 @@ add_backup_passwords() {
         record_passwords "backups/$service" "${REPLACED_VALUES[$password]}" "${SECRET_VALUES[$password]}"
         change_stores add "$service"
     done
+    return 0
 }
 
 retire_backup_passwords() {
     local service
     for service in $(services_with_storage); do
-        has_known_passwords "backups/$service" || continue
-        change_stores retire "$service"
-        forget_passwords "backups/$service"
+        has_former_password "$service" || continue
+        if change_stores retire "$service"; then forget_passwords "backups/$service"; fi
     done
 }

@@ -23,20 +23,23 @@ password_of_container() { # ACCOUNT
 }
 
 gets_other_password() { # ACCOUNT
-    local name template=passwords/$1.template
+    local name present template=passwords/$1.template
     for name in "${!REPLACED_VALUES[@]}"; do
         if grep -qF "{{ secret $name " "$HERE/$template"; then return 0; fi
     done
-    if [ -e "$ETC/$template" ]; then ! cmp -s "$HERE/$template" "$ETC/$template"; return; fi
-    # The installed version has the password in the topology file, or is of a release without these templates.
-    has_password_scripts "$1" && server_runs "${1%/*}" && [ "$(password_of_container "$1")" != "$(wanted_password "$1")" ]
+    # Only the container tells of an edited secrets.env, or of a password that the topology file had.
+    if has_password_scripts "$1" && server_runs "${1%/*}" && present=$(password_of_container "$1"); then
+        [ "$present" != "$(wanted_password "$1")" ]
+    else
+        [ -e "$ETC/$template" ] && ! cmp -s "$HERE/$template" "$ETC/$template"
+    fi
 }
 
 # A server without data takes the new password at its start.
 keeps_password() { # CONTAINER
     local service folder
     while IFS=$TAB read -r service folder; do
-        if [ "$service" != "${1%_[0-9]*}" ]; then continue; fi
+        if [ "$service" != "$(service_of "$1")" ]; then continue; fi
         if server_runs "$1"; then return 0; fi
         if [ "$folder" != "$ANONYMOUS" ] && has_contents "$folder"; then return 0; fi
     done < <(used_data)
@@ -48,8 +51,9 @@ password_is_due() { # ACCOUNT
 }
 
 run_password_script() { # login|change ACCOUNT PASSWORD [NEW-PASSWORD]
-    local container=${2%/*} address
-    address=$(address_of_container "$container")
+    local container=${2%/*} address=127.0.0.1
+    # A server can trust its loopback address. That allows a change without the present password, and proves no login.
+    if [ "$1" = login ]; then address=$(address_of_container "$container"); fi
     PASSWORD=$3 NEW_PASSWORD=${4-} run_in_container 60 -e PASSWORD -e NEW_PASSWORD -e "VARIABLE=${2#*/}" -e "ADDRESS=${address:-${ADDRESSES%% *}}" \
         "$container" sh -ec "$(<"$HERE/passwords/$container/$1")" </dev/null
 }
@@ -80,8 +84,8 @@ check_database_passwords() {
         elif ! can_change_password "$account"; then
             # A rollback has to start the server first, so its installation makes the change.
             if has_known_passwords "containers/$account"; then continue; fi
-        elif [ "$ACTION" = inspect ] || has_known_passwords "containers/$account" || logs_in "$account" "$(wanted_password "$account")"; then
-            report_text database-passwords "$container"
+        elif is_survey || has_known_passwords "containers/$account" || logs_in "$account" "$(wanted_password "$account")"; then
+            report_text database-passwords "$(service_of "$container")"
             continue
         else
             told="only \`rancher-gen deploy\` changes it there"
@@ -98,7 +102,6 @@ set_database_password() { # ACCOUNT SECONDS
     while true; do
         for line in $(known_passwords "containers/$1"); do
             password=$(base64 -d <<<"$line")
-            if [ "$password" = "$wanted" ]; then continue; fi
             if change_quietly run_password_script change "$1" "$password" "$wanted"; then break; fi
             reason=$told
         done
@@ -118,6 +121,15 @@ change_database_passwords() {
         record_passwords "containers/$account" "$(password_of_container "$account")" "$(wanted_password "$account")"
         set_database_password "$account" "$PASSWORD_PATIENCE" || die "$told"
         report changed true
+    done
+}
+
+# Restored files have the passwords of their time, so the installation has to change them.
+expect_former_passwords() { # SERVICE
+    local account
+    for account in $(database_accounts); do
+        if [ "$(service_of "${account%/*}")" != "$1" ] || ! has_password_scripts "$account"; then continue; fi
+        record_passwords "containers/$account" "$(wanted_password "$account")"
     done
 }
 

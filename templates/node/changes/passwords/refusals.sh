@@ -1,6 +1,9 @@
 # --- new values that a database or a storage would not take ----------------------------------------------------------
 # Owns their refusal. It lists all problems at once, so that an option accepts none that the user has not seen.
 
+# The playbook inspects too, and has no step that changes a password. Only a deployment sends a salt.
+is_survey() { [[ $ACTION == inspect && -e $HERE/salt ]]; }
+
 # A deployment checks this with its survey, and its steps prove the changes.
 stored_passwords_can_change() {
     local problems='' ids=''

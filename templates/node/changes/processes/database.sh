@@ -22,7 +22,10 @@ new_place_aside() { # SERVICE
     echo "${data%/*}/set-aside/$(date +%Y-%m-%d-%H%M%S)"
 }
 
+check_room_of_member() { call_member "$1" "the disk of $1" check-room; } # SERVICE
+
 renew_member() { # SERVICE
+    check_room_of_member "$1"
     control_member stop "$1"
     call_member "$1" "the data of $1" set-aside "$(new_place_aside "$1")"
     control_member start "$1"

@@ -220,7 +220,8 @@ fn add_passwords(input: PlanInput<'_>, plan: &mut Plan) {
             {
                 plan.add_unchecked(format!(
                     "{} reads {secret} only at its first start, so it refuses clients with a new value. First change the \
-                     password in the running database, with `rancher-gen exec`, and then deploy the new value at once",
+                     password in the running database, with `rancher-gen exec`, and then deploy the new value at once, with \
+                     --accept database-password",
                     service.name
                 ));
             }

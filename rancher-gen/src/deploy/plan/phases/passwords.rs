@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::rollout::initial_secrets;
 use rancher_topology::topology::Backups;
 
 use crate::answers::failure::words::listed;
@@ -13,28 +14,35 @@ use crate::deploy::stored_secrets;
 use crate::deploy::survey::{Machine, differences};
 use crate::remote::protocol::changes::PendingChanges;
 use crate::remote::protocol::passwords::ChangePasswords;
-use crate::remote::service_of;
 
 pub(in crate::deploy::plan) fn change(rollout: &Rollout<'_>, schedule: &mut Schedule) {
     let input = rollout.input;
     refuse_different_values(input, schedule);
     refuse_change_during_move(rollout, schedule);
+    refuse_skipped_servers(input, schedule);
 
     // The backups come first, because their failure leaves all clients working.
     let services =
         append(input, ChangePasswords::AddToBackups, |pending| &pending.backup_passwords, schedule);
     if !services.is_empty() && !input.request.is_rollback() {
         schedule.plan.notes.push(format!(
-            "keep the new password of the backups outside the cluster too. Only it will open the backups of {}, \
-             also the earlier ones",
+            "keep the new password of the backups outside the cluster too, and the former one until this has succeeded. \
+             Then only the new one opens the backups of {}, also the earlier ones",
             listed(&Vec::from_iter(services))
         ));
     }
-    for container in
+    for service in
         append(input, ChangePasswords::OfDatabases, |pending| &pending.database_passwords, schedule)
     {
+        // The clients would be shut out while the backup is fetched, and stay so if that fails.
+        if input.request.restore().is_some() {
+            let reason = format!(
+                "{service} would get a new password during a restore. Deploy the new value before or after it."
+            );
+            schedule.plan.refuse(Obstacle::new(Refusal::SplitPassword, reason));
+        }
         let reason = "it gets a new password, so a client cannot open connections until it is replaced";
-        schedule.plan.interrupt(service_of(container), None, reason.to_owned());
+        schedule.plan.interrupt(service, None, reason.to_owned());
     }
 }
 
@@ -48,7 +56,8 @@ pub(in crate::deploy::plan) fn retire(input: PlanInput<'_>, schedule: &mut Sched
             schedule,
         );
     } else if input.survey.members().any(|(_, machine)| !machine.pending.former_backup_passwords.is_empty()) {
-        let note = "the former password still opens the backups, until a deployment reaches all nodes";
+        let note =
+            "the former password still opens the dumps and copies, until a deployment reaches all nodes";
         schedule.plan.notes.push(note.to_owned());
     }
 }
@@ -103,15 +112,38 @@ fn refuse_change_during_move(rollout: &Rollout<'_>, schedule: &mut Schedule) {
         let Some(id) = topology.service_ids().find(|id| topology[*id].name.as_str() == name) else {
             continue;
         };
-        let mut machines = vec![survey.of(data_move.to)];
-        machines.extend(survey.machines.iter().filter(|machine| machine.host == data_move.from));
+        let Some(old_node) = survey.machines.iter().find(|machine| machine.host == data_move.from) else {
+            continue;
+        };
         for secret in stored_secrets::of_service(topology, id) {
-            let is_new = machines.iter().any(|machine| machine.pending.changed_secrets.contains(&secret));
-            if is_new || has_several_values(&machines, &secret) {
+            let is_new = old_node.pending.changed_secrets.contains(&secret);
+            if is_new || has_several_values(&[old_node, survey.of(data_move.to)], &secret) {
                 let reason = format!(
-                    "{name} would move with a copy of {} that differs from the new value.\n\
-                     Change the secret in a deployment of its own, before or after the move.",
+                    "{name} would move with a copy of {} that differs from the value on its new node.\n\
+                     Pass its present value with --secrets, and change it before or after the move.",
                     differences::secret(topology, &secret)
+                );
+                schedule.plan.refuse(Obstacle::new(Refusal::SplitPassword, reason));
+            }
+        }
+    }
+}
+
+/// The clients would get a password that their database lacks.
+fn refuse_skipped_servers(input: PlanInput<'_>, schedule: &mut Schedule) {
+    let PlanInput { topology, survey, request, .. } = input;
+    for id in topology.service_ids() {
+        let service = &topology[id];
+        if request.is_rollback() || !service.placement.iter().all(|node| survey.of(*node).is_skipped) {
+            continue;
+        }
+        for secret in initial_secrets(topology, id) {
+            if survey.members().any(|(_, machine)| {
+                machine.pending.changed_secrets.iter().any(|name| name == secret.as_str())
+            }) {
+                let reason = format!(
+                    "{} is skipped, so it would not get the new value of {secret}. Deploy that value when its node is back.",
+                    service.name
                 );
                 schedule.plan.refuse(Obstacle::new(Refusal::SplitPassword, reason));
             }

@@ -36,7 +36,16 @@ pub(in crate::deploy::plan) fn replace_data(rollout: &mut Rollout<'_>, schedule:
         }
     }
     if !is_upgrade {
-        for step in stage_all() {
+        for (backup, mut step) in chosen.iter().zip(stage_all()) {
+            // The other members copy the new leader when the site is down already.
+            let members = marks(&restoration, std::slice::from_ref(backup), |service| {
+                RestoreAction::CheckRoom { service }
+            });
+            for (node, check) in members {
+                if backup.replaces_members && rollout.input.survey.of(node).state.installed {
+                    step.work.entry(node).or_insert(check);
+                }
+            }
             schedule.append(topology, step);
         }
     }
