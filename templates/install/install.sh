@@ -44,6 +44,9 @@
 #       backup-differs           restored data differs from the facts of its dump
 #       failed-statements        a restore leaves out the statements of a dump that fail
 #       backup-password          the nodes get a password that does not open the backups
+#       backup-login             the nodes get a key that does not open the storage of the backups
+#       shared-backups           another cluster can no longer open the backups
+#       database-password        clients get a password that their database may not have
 #       undeclared-traffic       recorded connections of containers are blocked
 #   --force                      accept all of the above up to stopped-server
 #   --any-host                   do not check that this is the right host

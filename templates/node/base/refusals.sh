@@ -3,7 +3,7 @@
 
 # --force stands for these. A new id does not belong here, because scripts pass --force without knowing about it.
 FORCED_IDS='edited-files firewall-removal other-authority ufw shared-data take-over-data removed-containers other-token stopped-server'
-REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs failed-statements backup-password undeclared-traffic"
+REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs failed-statements backup-password backup-login shared-backups database-password undeclared-traffic"
 REFUSED=''
 
 add_accepted() { # ID

@@ -17,7 +17,8 @@ const SHARED_IDS: [(&str, usize); 5] = [
     ("lost-writes", 2),
     // The survey lists the problems, and the step meets them.
     ("backup-password", 2),
-    ("database-password", 2),
+    // The same. It also keeps a rollback from restoring that password.
+    ("database-password", 3),
 ];
 
 fn sources_in(folder: &Path) -> String {

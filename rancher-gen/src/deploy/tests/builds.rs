@@ -160,7 +160,7 @@ fn a_rollback_needs_its_very_build() {
 }
 
 #[test]
-fn the_plan_names_secrets_that_differ_go_back_or_come_too_late() {
+fn the_plan_names_secrets_that_differ_or_go_back() {
     let edits = [("placement: d", "placement: d, environment: {POSTGRES_PASSWORD: {secret: KEY}}")];
     let nodes = running(&edits);
     let nodes = Altered(&nodes, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
@@ -172,7 +172,7 @@ fn the_plan_names_secrets_that_differ_go_back_or_come_too_late() {
     for part in [
         "KEY has different values: one on d, another on n-1, n-2",
         "KEY goes back to a value",
-        "db reads KEY only at its first start",
+        "The nodes have different values of the secret KEY",
     ] {
         assert!(text.contains(part) && !text.contains("digest") && !text.contains("SAME"), "{text}");
     }

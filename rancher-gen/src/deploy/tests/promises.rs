@@ -37,7 +37,7 @@ fn a_broken_promise_is_repaired_or_refused() {
 #[test]
 fn a_plan_names_what_it_starts_again() {
     let job = ("services:", "services:\n  purge: {image: 'web:1', placement: n-2, schedule: '0 4 * * *'}");
-    for (edits, expected) in [(&[job][..], "web and the schedule of purge"), (&[], "web")] {
+    for (edits, expected) in [(&[job][..], "web, the schedule of purge"), (&[], "web")] {
         let simulation = running(&[job]);
         let nodes = Altered(&simulation, |name: &str, _: &dyn NodeRequest, reply: &mut Value| {
             if name == "n-2" {

@@ -7,9 +7,13 @@
 #                                    cluster, term, number, node, machine, and `own` or `other`
 #   backup.sh restic SERVICE WORDS   run restic on the service's repository
 #   backup.sh forget SERVICE         accept that backups are gone from the storage
+#   backup.sh read-copy SERVICE      start the database's client in the copy of `restore --beside`; further words go to the client
+#   backup.sh remove-copy SERVICE    remove that copy
 #
 # For install.sh:
+#   backup.sh start-copy SERVICE ID  like `check`, and keep the copy and its server
 #   backup.sh locales SERVICE        print the locales of the installed PostgreSQL
+#   backup.sh password SERVICE WORK  `check` a new password, `add` it, or `retire` the others
 #   backup.sh receive SERVICE        keep the dump on standard input, as the choice `file`
 #   backup.sh freeze SERVICE         dump the stopped service with its installed image, as the choice `upgrade`
 #   backup.sh stage SERVICE CHOICE   like `check`, and keep the copy. CHOICE is ID, ID@ENVIRONMENT, at:ARCHIVE:TIME, `file`, `undo` or `upgrade`
@@ -347,6 +351,14 @@ hidden_mounts() { # CONTAINERS
     done <<<"$ANSWER"
 }
 
+# --- restic ----------------------------------------------------------------------------------------------------------
+# Owns the meaning of its messages.
+
+# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
+lacks_repository() { # MESSAGES of restic
+    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
+    [[ $1 =~ $pattern ]]
+}
 # Creates a stand-in or a scratch copy from a folder with its compose file and secrets.
 # shellcheck disable=SC2016 # the inner bash expands the text in single quotes
 create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
@@ -591,6 +603,78 @@ refuse_after_takeover() { # LIST
 If this node has left the cluster, remove its services. Run here: /var/lib/rancher-gen/folder/install.sh --uninstall"
 }
 
+# --- a new password -----------------------------------------------------------------------------------------------------
+# A repository has a key for each password that opens it. All of them lead to the same data, so no backup is rewritten.
+
+with_password() { # PASSWORD COMMAND...
+    local "BACKUP_PASSWORD$SECRET_SUFFIX=$1"
+    "${@:2}"
+}
+
+# Fails for a wrong password, and ends the run if the storage fails. Sets KEY to the key of the password.
+opens_with() { # PASSWORD
+    local told
+    if ! told=$(with_password "$1" read_repository key list 2>&1); then
+        [[ $told == *'wrong password'* ]] || die "$told"
+        return 1
+    fi
+    KEY=$(awk '/^\*/ { print substr($1, 2) }' <<<"$told")
+}
+
+# Sets WORKING to the first of these passwords that opens the repository.
+find_working_password() { # PASSWORDS
+    for WORKING; do
+        if opens_with "$WORKING"; then return 0; fi
+    done
+    return 1
+}
+
+has_no_repository() {
+    local told
+    ! knows_backups && ! told=$(read_repository cat config 2>&1) && lacks_repository "$told"
+}
+
+# Succeeds if another cluster has made a backup that is not overdue yet.
+is_shared() {
+    local cluster
+    read -r cluster _ < <(present_term)
+    list_backups | awk -v cluster="$cluster" -v since="$(($(date +%s) - OVERDUE))" '$7 != "-" && $7 "" != cluster "" && $1 > since { found = 1 } END { exit !found }'
+}
+
+add_key() { printf '%s\n' "$1" | with_password "$WORKING" with_restic --quiet key add; } # PASSWORD
+
+remove_keys() { # PASSWORD
+    while opens_with "$1"; do when_unlocked with_restic --quiet key remove "$KEY" || die "the former password cannot be removed from $REPOSITORY"; done
+}
+
+# Standard input has the other passwords that the repository can have, in Base64.
+password() { # check|add|retire
+    local name=BACKUP_PASSWORD$SECRET_SUFFIX line other others=()
+    while read -r line; do
+        IFS= read -rd '' other < <(base64 -d <<<"$line")
+        if [ "$other" != "${!name}" ]; then others+=("$other"); fi
+    done
+    if has_no_repository; then return; fi
+    if ! find_working_password "${!name}" ${others[@]+"${others[@]}"}; then
+        [ "$1" = check ] || die "no known password opens $REPOSITORY"
+        echo 'opens with none'
+        return
+    fi
+    if [ "$1" = check ]; then
+        if [ "$WORKING" != "${!name}" ]; then echo 'opens with another'; fi
+        if with_password "$WORKING" is_shared; then echo 'is shared'; fi
+        return
+    fi
+    if [ "$WORKING" != "${!name}" ]; then
+        { when_unlocked add_key "${!name}" && opens_with "${!name}"; } || die "the new password cannot be added to $REPOSITORY"
+    fi
+    if [ "$1" = add ]; then return; fi
+    # A backup that is running still has the former password.
+    { install -d -m 700 "$WORK" && exec 6>"$WORK/lock"; } || die "$WORK cannot be written"
+    lock 6 "a backup or check of $SERVICE"
+    for other in ${others[@]+"${others[@]}"}; do remove_keys "$other"; done
+}
+
 # --- expiry ---------------------------------------------------------------------------------------------------------------
 
 # Reads the own backups, the newest first, and prints the ids that have expired.
@@ -622,8 +706,8 @@ remove_expired() { # SNAPSHOTS
     [ -z "$ids" ] || when_unlocked with_restic --quiet forget --prune $ids
 }
 
-# SFTP has no code for a full disk.
-is_full() { grep -qiE 'no space left|SSH_FX_FAILURE|quota ?exceeded|storage ?full|insufficient ?storage|cap exceeded' <<<"$1"; } # MESSAGES of restic
+# SFTP has no code for a full disk. `guarded` stops restic before a disk of this node is full.
+is_full() { grep -qiE 'no space left|SSH_FX_FAILURE|quota ?exceeded|storage ?full|insufficient ?storage|cap exceeded|keep room on the disk' <<<"$1"; } # MESSAGES
 
 # The backup that has failed counts as the newest one. Repacking would need room.
 make_room() { # ROW of that backup
@@ -674,7 +758,7 @@ note_missing_repository() { # MESSAGES of restic
 }
 
 # --- room on the disks ------------------------------------------------------------------------------------------------
-# The services keep a reserve: 5 % of a file system, and at most 1 GiB.
+# The services keep a reserve: 5 % of a file system, and at most 1 GiB and 10,000 inodes.
 
 # The process group of the work that `guarded` watches.
 GUARDED=''
@@ -684,13 +768,15 @@ short_of_room() { # KIB PATH...
     local sizes=() paths=()
     while [ "$#" -gt 0 ]; do sizes+=("$1") paths+=("$2") && shift 2; done
     set -- "${paths[@]}" # never empty
-    df -k --output=size,avail,target "$@" | awk -v sizes="${sizes[*]}" 'NR > 1 {
+    df -k --output=size,avail,target,itotal,iavail "$@" | awk -v sizes="${sizes[*]}" 'NR > 1 {
         split(sizes, all, " "); needed[$3] += all[NR - 1]; reserve = $1 / 20 > 1048576 ? 1048576 : $1 / 20
         if ($2 - needed[$3] < reserve) text = sprintf("%s has %d MiB free, and needs %d MiB", $3, $2 / 1024, (needed[$3] + reserve) / 1024 + 1)
+        inodes = NF > 4 ? $(NF - 1) + 0 : 0
+        if (inodes && $NF < inodes / 20 && $NF < 10000) text = sprintf("%s has only %d inodes free", $3, $NF)
     } END { printf "%s", text }'
 }
 
-# Runs a command, and stops it before it fills the disk of the working folder or of a path.
+# Runs a command. It is stopped, and fails, before it fills the disk of the working folder or of a path.
 guarded() { # [PATHS] -- COMMAND...
     local problem code watched=(0 "$WORK")
     while [ "$1" != -- ]; do watched+=(0 "$1") && shift; done
@@ -700,7 +786,12 @@ guarded() { # [PATHS] -- COMMAND...
     set +m
     while kill -0 "$GUARDED" 2>/dev/null; do
         problem=$(short_of_room "${watched[@]}") # never empty
-        [ -z "$problem" ] || die "the work was stopped, so that the services keep room on the disk: $problem"
+        if [ -n "$problem" ]; then
+            end_guarded
+            GUARDED=''
+            echo "backup.sh: the work was stopped, so that the services keep room on the disk: $problem" >&2
+            return 1
+        fi
         sleep 0.3
     done
     wait "$GUARDED"
@@ -718,16 +809,20 @@ SCRATCH=''
 SCRATCH_FOLDER=''
 # The options of the script `restore`.
 LENIENT=${LENIENT-} WITHOUT_PASSWORDS=''
+# Set for an interactive client.
+HAS_TERMINAL=''
 
-on_server() { # SCRIPT
+on_server() { # SCRIPT [ARGUMENTS]
     local script=${SCRIPTS[setup]}$'\n'${SCRIPTS[$1]} options=("LENIENT=$LENIENT" "WITHOUT_PASSWORDS=$WITHOUT_PASSWORDS")
     if [ -z "$CONTAINER" ]; then
-        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" # never empty
+        ${WITHOUT_NETWORK:+unshare --net} runuser -u "$RUN_AS" -- env -i "PATH=$PATH" ${HAS_TERMINAL:+"TERM=${TERM-}"} \
+            SCRATCH= "SCRATCH_FOLDER=$SCRATCH_FOLDER" ARGUMENTS= "${options[@]}" sh -ec "$script" sh "${@:2}" # never empty
         return
     fi
     # The arguments can have a password, so they are on no command line.
     ARGUMENTS=$(docker inspect --type=container -f '{{range .Args}}{{println .}}{{end}}' "$CONTAINER") \
-        docker exec -i -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "${options[0]}" -e "${options[1]}" -e "RANCHER_GEN_BACKUP=$SERVICE" "$CONTAINER" sh -ec "$script"
+        docker exec -i ${HAS_TERMINAL:+-t} -e ARGUMENTS -e "SCRATCH=$SCRATCH" -e "${options[0]}" -e "${options[1]}" -e "RANCHER_GEN_BACKUP=$SERVICE" \
+        "$CONTAINER" sh -ec "$script" sh "${@:2}"
 }
 
 # A script outlives its `docker exec`, so a load that was stopped could still replace the data. After SIGINT, a client cancels its query.
@@ -819,7 +914,10 @@ load() {
     if [[ $choice == *@* ]]; then WITHOUT_PASSWORDS=yes; fi
     for folder in "${FOLDERS[@]}"; do paths+=("$(path_of "$folder")"); done # never empty
     before=$(logins)
-    guarded "${paths[@]}" -- load_dump || die "$SERVICE keeps its current data" # never empty
+    if ! guarded "${paths[@]}" -- load_dump; then # never empty
+        discard_load
+        die "$SERVICE keeps its current data"
+    fi
     name_new_logins "$before"
     # No scratch copy has compared this dump. Without the option, any error would have stopped the load.
     if [ "$choice" = upgrade ]; then
@@ -827,6 +925,13 @@ load() {
     elif [ -n "$LENIENT" ]; then
         compare_with_dump "$SERVICE has that data now. To go back, run \`restore\` with --undo. To go on, add: --accept backup-differs"
     fi
+}
+
+# The half of a load can have taken all room on the disk, up to its reserve.
+discard_load() {
+    [ -n "${SCRIPTS[discard]-}" ] || return 0
+    end_scripts
+    on_server discard </dev/null >/dev/null || echo "backup.sh: the incomplete load still takes room in $SERVICE. The next restore removes it" >&2
 }
 
 # Prints the cause first.
@@ -1010,15 +1115,25 @@ store_folders() { # MARK PATHS
     resume_service
 }
 
-# Stores the dump or the folders. It sets `told` of the caller to the messages.
-store() { # MARK PATHS
-    local code=0 options
+store_dump_or_folders() { # MARK PATHS
+    local options
     if [ "$(kind_of_backup)" = dump ]; then
-        (cd "$WORK/new" && when_unlocked snapshot "$1" dump facts folders) 2>"$WORK/messages" || code=$?
+        (cd "$WORK/new" && when_unlocked snapshot "$1" dump facts folders)
     else
         mapfile -t options < <(exclusions "${@:2}")
-        store_folders "$1" ${options[@]+"${options[@]}"} "$WORK/new/folders" "${@:2}" 2>"$WORK/messages" || code=$?
+        store_folders "$1" ${options[@]+"${options[@]}"} "$WORK/new/folders" "${@:2}"
     fi
+}
+
+shares_disk_with_repository() { # PATHS
+    [[ $REPOSITORY == /* ]] && stat -Lc %d "$WORK" "$@" | grep -xF "$(stat -Lc %d "$REPOSITORY")" >/dev/null
+}
+
+# It sets `told` of the caller to the messages.
+store() { # MARK PATHS
+    local code=0 guard=()
+    if shares_disk_with_repository "${@:2}"; then guard=(guarded "$REPOSITORY" --); fi
+    ${guard[@]+"${guard[@]}"} store_dump_or_folders "$@" 2>"$WORK/messages" || code=$?
     told=$(tail -n 10 "$WORK/messages")
     return "$code"
 }
@@ -1030,7 +1145,9 @@ store_or_make_room() { # ROW of the new backup, MARK PATHS
         resume_service
         echo "$REPOSITORY seems to be full, so the expired backups are removed first"
         if make_room "$1" 2>/dev/null && store "${@:2}"; then return; fi
-        die "$REPOSITORY seems to be full, and no backup was stored. Give it more room, or shorten \`keep\`. restic says: ${told##*$'\n'}"
+        # The part that was stored must not leave a disk of this node at its reserve.
+        if [[ $REPOSITORY == /* ]]; then resume_service && make_room "$1" 2>/dev/null; fi
+        die "$REPOSITORY seems to be full, and no backup was stored. Give it more room, or shorten \`keep\`. The cause: ${told##*$'\n'}"
     fi
     [ "$(kind_of_backup)" = copy ] || die "the dump cannot be stored in $REPOSITORY: $told"
     die "not all files could be stored, so this is no backup: $told"
@@ -1170,7 +1287,10 @@ name_new_logins() { # LOGINS before the load
 # --- the scratch copy ---------------------------------------------------------------------------------------------------
 # The weekly check and a restore build the same copy. Each of its folders and volumes is beside the real one.
 
-SUFFIX=.rancher-gen-scratch
+# The start of the container's name, and the end of the folders' names.
+TWIN=rancher-gen-scratch SUFFIX=.rancher-gen-scratch
+# Set for the copy of `restore --beside`, whose server runs on.
+IS_KEPT=''
 # The result of `saved_folders` for the backup that is being restored.
 SAVED=''
 # The data that goes into the copy, in words.
@@ -1182,7 +1302,7 @@ remove_scratch() {
     local folder
     [ -e "$WORK/scratch" ] || return 0
     rm -f "$WORK/staged"
-    if [ "$METHOD" = dump ]; then docker rm -fv "rancher-gen-scratch.$SERVICE" >/dev/null 2>&1; fi
+    if [ "$METHOD" = dump ]; then docker rm -fv "$TWIN.$SERVICE" >/dev/null 2>&1; fi
     if [ -e "$WORK/scratch/has-server" ]; then SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}") on_server stop-scratch </dev/null >/dev/null 2>&1; fi
     for folder in "${FOLDERS[@]}"; do # never empty
         if [[ $folder == /* ]]; then
@@ -1216,7 +1336,7 @@ saved_folders() { # ID, KIB of all folders
     elif [[ $1 == file || $1 == upgrade ]]; then
         printf '%s\t\t%s\n' "${FOLDERS[0]}" "$2"
     elif [ "$(kind_of_backup)" = copy ]; then
-        read_repository dump "$1" "$WORK/new/folders"
+        read_repository dump "$1" "/var/lib/rancher-gen/backups/$SERVICE/new/folders"
     elif [ "${#FOLDERS[@]}" -gt 1 ]; then
         read_repository dump "$1" /folders 2>/dev/null || true
     else
@@ -1226,14 +1346,17 @@ saved_folders() { # ID, KIB of all folders
 
 saved_column() { folder=$1 awk -F'\t' -v column="$2" '$1 == ENVIRON["folder"] { print $column }' <<<"$SAVED"; } # FOLDER NUMBER
 
-unpack_folders() { # ID
-    local folder source target pattern
+# restic compares each piece with its checksum before it writes it, so only the check takes the time to read the files again.
+# Without a cache, it would ask the storage for each folder, several times. A new one hides no damage.
+unpack_folders() { # ID [`restore`]
+    local folder source target pattern options=(--no-cache=false --cache-dir "$WORK/scratch/cache")
+    [ -n "${2-}$IS_KEPT" ] || options+=(--verify)
     for folder in "${FOLDERS[@]}"; do # never empty
         source=$(saved_column "$folder" 2)
         [ -n "$source" ] || die "this backup lacks $folder. It has: $(cut -f1 <<<"$SAVED" | paste -sd' ')"
         pattern=$(literal_pattern "$source")
         target=$(scratch_of "$folder") && mkdir -m 700 "$target.unpacking" &&
-            read_repository restore "$1" --verify --include "$pattern" --target "$target.unpacking" >/dev/null &&
+            read_repository restore "$1" "${options[@]}" --include "$pattern" --target "$target.unpacking" >/dev/null && # never empty
             rmdir "$target" && mv -T "$target.unpacking$source" "$target" && rm -r "$target.unpacking" || return
     done
 }
@@ -1251,6 +1374,8 @@ copy_other_mounts() {
     done
 }
 
+edit_container_files() { find "$WORK/scratch" -maxdepth 1 \( -name compose.yaml -o -name prepare.sh \) -exec sed -i "$1" {} +; } # SCRIPT of sed
+
 copy_configuration() {
     local mode owner path target=$WORK/scratch/etc/rancher-gen
     mkdir -p "$target/files" "$target/certificates" && cp "$HERE/backups/$SERVICE"/* "$WORK/scratch" || return
@@ -1260,13 +1385,14 @@ copy_configuration() {
     while IFS=$'\t' read -r mode owner path; do
         chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
     done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
+    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g" || return
     [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
 }
 
 # shellcheck disable=SC2086
 create_container() (
     name=${SERVICE,,}
-    set -- "$WORK/scratch" --no-start $COMPOSE -p "rancher-gen-scratch_${name//./-}"
+    set -- "$WORK/scratch" --no-start $COMPOSE -p "${TWIN}_${name//./-}"
     installed_secrets
     create_twin "$@"
 )
@@ -1301,7 +1427,7 @@ stop_scratch() {
 create_scratch_container() {
     local told
     told=$(create_container 2>&1) || die "the scratch copy of $SERVICE cannot be created: $told"
-    CONTAINER=rancher-gen-scratch.$SERVICE SCRATCH=yes
+    CONTAINER=$TWIN.$SERVICE SCRATCH=yes
 }
 
 # Loads the dump into a new server, restarts it, and compares the facts of a second dump with the facts of the first.
@@ -1326,18 +1452,26 @@ fill_scratch() { # ID, PERCENT of the available memory, [`restore`]
     start_scratch
     compare_with_dump 'To restore it anyway, add: --accept backup-differs'
     if [ -n "$names_logins" ]; then name_new_logins "$before"; fi
-    stop_scratch
-    docker rm -v "$CONTAINER" >/dev/null || return
+    if [ -z "$IS_KEPT" ]; then stop_scratch && docker rm -v "$CONTAINER" >/dev/null || return; fi
     has_memory_limits || echo 'this kernel cannot limit the memory of the scratch copy. If memory runs out, it ends that copy first'
 }
 
-# Only the check needs it: a restore loads the dump into the running server, beside the present data.
+# A server must not inherit our locks, nor the pipes whose end install.sh waits for.
+close_descriptors() {
+    local path descriptor
+    for path in /proc/"$BASHPID"/fd/*; do
+        descriptor=${path##*/}
+        if ((descriptor > 2)); then exec {descriptor}>&-; fi
+    done
+}
+
+# Only the check and `--beside` need it: a restore loads the dump into the running server, beside the present data.
 fill_scratch_of_process() {
     local SCRATCH_FOLDER told
     SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}")
     chown "$RUN_AS" "$SCRATCH_FOLDER" && touch "$WORK/scratch/has-server" || return
-    # Without a network, no subscription or foreign table in the dump reaches a real server. The server must not inherit our locks.
-    told=$(echo 1000 >/proc/self/oom_score_adj; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null 4>&- 5>&- 6>&- 7>&-) ||
+    # Without a network, no subscription or foreign table in the dump reaches a real server.
+    told=$(echo 1000 >/proc/self/oom_score_adj; close_descriptors; WITHOUT_NETWORK=yes on_server start-scratch 2>&1 </dev/null) ||
         die "the scratch copy of $SERVICE cannot start: $told"
     load_dump || return
     rm "$WORK/scratch/dump"
@@ -1347,7 +1481,7 @@ fill_scratch_of_process() {
 unpack() { # ID PERCENT [`restore`]
     case $1/$(kind_of_backup) in
     undo/*) copy_folders_set_aside; return ;;
-    */copy) unpack_folders "$1"; return ;;
+    */copy) unpack_folders "$1" "${3-}"; return ;;
     file/*) take_file ;;
     upgrade/*) ln "$WORK/final"/{dump,facts} "$WORK/scratch" ;;
     *) read_repository restore "$1" --verify --target "$WORK/scratch" >/dev/null ;;
@@ -1375,6 +1509,8 @@ add_needs() { # `restore` or nothing
         fi
         needs+=("${kib:-0}" "$place") places+=("$place")
     done
+    # A load can write temporary files into its container.
+    if [ "$METHOD" = dump ] && place=$(docker info -f '{{.DockerRootDir}}' 2>/dev/null) && [ -d "$place" ]; then places+=("$place"); fi
 }
 
 build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore`]
@@ -1389,7 +1525,7 @@ build_scratch() { # LINE of the list, PERCENT of the available memory, [`restore
     add_needs "${3-}"
     problem=$(short_of_room "$((bytes / 1024))" "$WORK" "${needs[@]}") # never empty
     # The backups of a large database must not fail each night for lack of their proof.
-    if [[ -n $problem && $METHOD == in-place && -z ${3-} ]] && can_prove; then
+    if [[ -n $problem && $METHOD == in-place && -z ${3-}$IS_KEPT ]] && can_prove; then
         echo "note: there is no room for a scratch copy, so $SUBJECT is not proven: $problem"
         SCRIPTS['start-scratch']='' problem=$(short_of_room "$((bytes / 1024))" "$WORK")
     fi
@@ -1442,6 +1578,8 @@ stage() { # CHOICE
         ;;
     file)
         SUBJECT="the file for $SERVICE" size=$(size_of -b "$WORK/file")
+        # A file that is refused for its size must not stay on the disk.
+        { mkdir -p "$WORK/new" && mv "$WORK/file" "$WORK/new/file"; } || die "$WORK cannot be written"
         build_scratch "0 file - $size $((size / 1024)) dump" 90 restore
         ;;
     upgrade)
@@ -1467,13 +1605,15 @@ stage() { # CHOICE
     echo "$1" >"$WORK/staged"
 }
 
+backup_with_id() { awk -v id="$1" '$2 "" == id "" { print; found = 1 } END { exit !found }'; } # ID
+
 stage_snapshot() { # ID[@ENVIRONMENT]
     local all line id=${1%@*}
     if [ "$id" != "$1" ]; then
         [ -n "${OTHER_STORAGE-}" ] || die "the settings for the storage of ${1#*@} have not arrived"
         WITHOUT_PASSWORDS=yes
     fi
-    { all=$(list_backups) && line=$(awk -v id="$id" '$2 "" == id ""' <<<"$all") && [ -n "$line" ]; } || die "$REPOSITORY lists no backup $id"
+    { all=$(list_backups) && line=$(backup_with_id "$id" <<<"$all"); } || die "$REPOSITORY lists no backup $id"
     build_scratch "$line" 90 restore
     if [ "$id" != "$1" ]; then return; fi
     if is_proof && { [ "$line" = "${all%%$'\n'*}" ] || ! recorded_time proven >/dev/null; }; then record proven "${line%% *}"; fi
@@ -1483,15 +1623,27 @@ stage_snapshot() { # ID[@ENVIRONMENT]
 }
 
 receive() {
-    local problem
-    gzip -dcf >"$WORK/file" && problem=$(short_of_room 0 "$WORK") && [ -z "$problem" ] && return
+    local problem=''
+    guarded -- decompress_file 3<&0 && problem=$(short_of_room 0 "$WORK") && [ -z "$problem" ] && return
     rm -f "$WORK/file"
     die "the file cannot be stored in $WORK${problem:+: $problem}"
 }
 
+decompress_file() { gzip -dcf <&3 >"$WORK/file"; }
+
+# `restore --fetch` has made comments of the lines that a plain dump must not run. Each has a mark with the id in the first line.
+unmark_file() {
+    local id
+    id=$(head -c 100 "$WORK/scratch/dump" | sed -nE '1s/^-- rancher-gen backup ([0-9a-f]+)\r?$/\1/p')
+    [ -n "$id" ] || return 0
+    sed -i "s/-- $id| //g" "$WORK/scratch/dump" || exit 1
+    find_facts "$WORK/scratch" || die "the file comes from \`restore --fetch\`, and lacks its last lines"
+}
+
 # A file without facts comes from the product's own tools, or is incomplete. The scratch copy then finds out which.
 take_file() {
-    mv "$WORK/file" "$WORK/scratch/dump" && touch "$WORK/scratch/messages" || return
+    mv "$WORK/new/file" "$WORK/scratch/dump" && touch "$WORK/scratch/messages" || return
+    unmark_file
     if find_facts "$WORK/scratch" 2>/dev/null; then
         [ -s "$WORK/scratch/facts" ] || echo "note: the file does not say how much data it has, so nothing is compared"
         return
@@ -1546,7 +1698,7 @@ freeze() {
         { path=$(real_path_of "${FOLDERS[at]}") && ln -s "$path" "$WORK/scratch/data/$at"; } || exit 1
         kib=$((kib + $(size_of -k "$path")))
     done
-    find "$WORK/scratch" -maxdepth 1 \( -name compose.yaml -o -name prepare.sh \) -exec sed -i "s/\\$SUFFIX//g" {} + || exit 1
+    edit_container_files "s/\\$SUFFIX//g" || exit 1
     { touch "$WORK/scratch/on-real-data" && sync; } || die "$WORK cannot be written"
     create_scratch_container
     start_scratch
@@ -1564,6 +1716,54 @@ freeze_process() {
 
 keep_last_dump() { # KIB of the data
     { echo "$1" >"$WORK/new/kib" && sync && mv -T "$WORK/new" "$WORK/final" && sync; } || die "$WORK cannot be written"
+}
+
+# --- the copy of `restore --beside` -----------------------------------------------------------------------------------------
+# It is a scratch copy with other names and its own working folder, so backups, checks and restores go on beside it.
+# That folder has this program and the settings, so the copy can still be removed after the service has left the node.
+
+use_names_of_copy() { TWIN=rancher-gen-copy SUFFIX=.rancher-gen-copy IS_KEPT=yes WORK=$WORK/copy; }
+
+start_copy() { # ID
+    local line program=$WORK/backup.sh folder
+    can_prove || die "the product of $SERVICE has no script \`start-scratch\`, so no copy can run beside it. \`restore --fetch\` gets the dump"
+    line=$(list_backups | backup_with_id "$1") || die "$REPOSITORY lists no backup $1"
+    exec 4>&2
+    trap 'end_guarded; (remove_copy); explain_doubt backup.sh 2>&4; exit 1' EXIT
+    trap 'exit 1' HUP INT PIPE TERM
+    { install -d -m 700 "$WORK" && install -D -t "$WORK/backups/$SERVICE" "$HERE/backups/$SERVICE/backup.conf" && install "$0" "$program"; } ||
+        die "$WORK cannot be written"
+    build_scratch "$line" 50
+    trap - EXIT
+    if [ "$(kind_of_backup)" = copy ]; then
+        for folder in "${FOLDERS[@]}"; do echo "note: the copy of $folder is in $(scratch_of "$folder")"; done # never empty
+    else
+        echo "note: to read the copy, run there: $program read-copy $SERVICE"
+    fi
+    echo "note: to remove it, run there: $program remove-copy $SERVICE"
+}
+
+read_copy() { # ARGUMENTS of the client
+    [ -e "$WORK/scratch" ] || die "$SERVICE has no copy on this node. \`rancher-gen restore --beside\` starts one"
+    [ "$(kind_of_backup)" = dump ] || die "the copy has only files, in $(scratch_of "${FOLDERS[0]}")"
+    if [ "$METHOD" = in-place ]; then
+        SCRATCH_FOLDER=$(scratch_of "${FOLDERS[0]}")
+        on_server ready >/dev/null 2>&1 </dev/null || die "the copy has stopped, as after a reboot. \`rancher-gen restore --beside\` starts a new one"
+    else
+        CONTAINER=$TWIN.$SERVICE SCRATCH=yes
+        is_running || start_scratch
+    fi
+    if [[ -t 0 && -t 1 ]]; then HAS_TERMINAL=yes; fi
+    # In a function, the setup cannot replace the arguments.
+    SCRIPTS[setup]="set_up() { :; ${SCRIPTS[setup]}"$'\n}; set_up'
+    # shellcheck disable=SC2016 # the other shell expands it
+    SCRIPTS[client]=${SCRIPTS[client]:-'exec "${@:-sh}"'}
+    on_server client "$@"
+}
+
+remove_copy() {
+    remove_scratch
+    rm -rf "$WORK"
 }
 
 # A job gets only its own secrets, but a scratch container needs those of the service. install.sh passes all of them.
@@ -1608,7 +1808,7 @@ main() { # ACTION SERVICE OPERANDS
     # The data has the format of the installed image.
     if [[ ${1-} == freeze || ${1-} == locales ]]; then HERE=/etc/rancher-gen; fi
     # shellcheck source=/dev/null
-    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|receive|freeze|stage|load)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
+    if [[ ! ${1-} =~ ^(save|check|list|restic|forget|locales|password|receive|freeze|stage|load|(start|read|remove)-copy)$ ]] || ! . "$HERE/backups/$SERVICE/backup.conf"; then
         sed -n 's/^#   //p' "$0" >&2
         exit 2
     fi
@@ -1618,6 +1818,8 @@ main() { # ACTION SERVICE OPERANDS
     restic) run_restic "${@:3}" && if [[ " ${*:3} " == *' forget '* ]]; then forget_known; fi ;;
     forget) forget_known && if [ -n "$HAS_ARCHIVE" ]; then on_member forget-vanished; fi ;;
     locales) locales ;;
+    *-copy) cd / && use_names_of_copy && "${1/-/_}" "${@:3}" ;;
+    password) password "${3-check}" ;;
     *)
         { install -d -m 700 "$WORK" && exec 6>"$WORK/lock" && cd /; } || die "$WORK cannot be written"
         lock 6 "another backup or check of $SERVICE"

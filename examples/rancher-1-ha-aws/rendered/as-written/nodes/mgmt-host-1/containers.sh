@@ -7,12 +7,15 @@
 #   containers.sh free-names PROJECT NAMES      remove the containers with these names that belong to no such Compose project
 #   containers.sh retire NAMES                  stop containers, so that they also stay stopped after a reboot
 #   containers.sh wait-for-any NAMES            end when the first of these containers exits
+#   containers.sh repeat-start UNIT NAMES       start a failed unit again and again, but no container that has stopped since
 #   containers.sh remove-job NAME [SECONDS]     remove the container of a job; with SECONDS, let it stop first
 #
 # Only `remove-job` removes volumes: the anonymous ones of that run.
 set -u
 
 HERE=${BASH_SOURCE[0]%/*}
+INSTALLER_LOCK=/run/rancher-gen-install.lock
+RETRY_SECONDS=15
 
 create_network() { # OPTIONS NAME
     local name=${*: -1}
@@ -84,6 +87,53 @@ wait_for_any() { # NAMES
     wait
 }
 
+# Prints a line for each container that exists: its name, `true` if it runs, the time of its last end, and the error of its last start.
+# Fails if Docker cannot tell. A request to its socket would start a stopped Docker.
+states_of() { # NAMES
+    local present name names=()
+    systemctl -q is-active docker.service && present=$(docker ps -a --format '{{.Names}}') || return 1
+    for name; do
+        if grep -qxF -- "$name" <<<"$present"; then names+=("$name"); fi
+    done
+    if [ -z "${names[*]-}" ]; then return 0; fi
+    docker inspect --type=container -f '{{.Name}} {{.State.Running}} {{.State.FinishedAt}} {{json .State.Error}}' "${names[@]}" # never empty
+}
+
+start_if_data_is_there() { # NAMES
+    local name
+    for name; do
+        if [ ! -e "$HERE/guarded.list" ] || bash "$HERE/guard.sh" may-start "$name"; then docker start "$name"; fi
+    done
+}
+
+# The unit starts all containers. So if one has ended since the first states were read, only the others start, without the unit.
+start_again() { # UNIT FIRST-STATES STATES
+    local unit=$1 first_states=$2 states=$3 name running ended error due=() has_stopped=''
+    while read -r name running ended error; do
+        if [ "$running" != false ]; then continue; fi
+        if [[ $error != '""' || $'\n'$first_states == *$'\n'"$name false $ended "* ]]; then due+=("${name#/}"); else has_stopped=yes; fi
+    done <<<"$states"
+    if [ -n "$has_stopped" ]; then start_if_data_is_there ${due[@]+"${due[@]}"}; else systemctl start --no-block "$unit"; fi
+}
+
+repeat_start() { # UNIT NAMES
+    local unit=$1 first_states states has_first_states=''
+    while :; do
+        if [ -z "$has_first_states" ] && first_states=$(states_of "${@:2}"); then has_first_states=yes; fi
+        sleep "$RETRY_SECONDS"
+        # A unit whose dependency has failed is `inactive`.
+        case $(systemctl is-active "$unit") in
+        active | reloading) return 0 ;;
+        failed | inactive) ;;
+        *) continue ;;
+        esac
+        states=''
+        if [ -n "$has_first_states" ] && systemctl -q is-active docker.service; then states=$(states_of "${@:2}") || continue; fi
+        # An installer can have replaced only some files so far. It starts the containers itself.
+        { flock -n 8 && start_again "$unit" "$first_states" "$states"; } 8>>"$INSTALLER_LOCK"
+    done
+}
+
 # It succeeds without a container too.
 remove_job() { # NAME [SECONDS]
     local name=$1 seconds=${2-}
@@ -98,6 +148,7 @@ recover) recover "$2" ;;
 free-names) free_names "${@:2}" ;;
 retire) retire "${@:2}" ;;
 wait-for-any) wait_for_any "${@:2}" ;;
+repeat-start) repeat_start "${@:2}" ;;
 remove-job) remove_job "${@:2}" ;;
 *) sed -n 's/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
 esac

@@ -44,6 +44,9 @@
 #       backup-differs           restored data differs from the facts of its dump
 #       failed-statements        a restore leaves out the statements of a dump that fail
 #       backup-password          the nodes get a password that does not open the backups
+#       backup-login             the nodes get a key that does not open the storage of the backups
+#       shared-backups           another cluster can no longer open the backups
+#       database-password        clients get a password that their database may not have
 #       undeclared-traffic       recorded connections of containers are blocked
 #   --force                      accept all of the above up to stopped-server
 #   --any-host                   do not check that this is the right host
@@ -64,6 +67,7 @@
 #   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
+#   --earlier SECRET              take its value from before an unfinished deployment; can be repeated
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
 #   --reboot-need                 also report whether the node needs a reboot
 #   --restoring                   accept an earlier version and token of Kubernetes, for a restore
@@ -91,13 +95,15 @@
 #                                `revert` a new port or endpoint, or `leave` the mesh
 #   --visit REQUESTS             print the HTTP status for each line: ADDRESS PORT SCHEME HOST PATH
 #   --acme ACTION                run export-key, import-key or order of /etc/haproxy/acme.sh
-#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, spans, locales, receive,
-#                                freeze, halt, renew, begin or end SERVICE; stage, replace, exchange or load SERVICE CHOICE; stop or
-#                                resume NAMES
+#   --backup WORDS               a step of `rancher-gen restore`, as one argument: list, search, aside, spans, locales, room, receive,
+#                                freeze, halt, renew, begin or end SERVICE; stage, copy, replace, exchange or load SERVICE CHOICE;
+#                                stop or resume NAMES
 #   --members WORDS              a change of members, as one argument: add, promote or remove SERVICE MEMBER ADDRESS; stop, reset or
 #                                join SERVICE; export-key or import-key
 #   --database WORDS             a change of a member of a database, as one argument: lead or renew SERVICE; found SERVICE STORE; copy
 #                                SERVICE CHOICE
+#   --passwords WORK             `change` them in the running containers, `add` a new one to the backups, or `retire` the former ones
+#                                there
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
 #   --one-off NAME               write a script that runs one command in a new container of an installed container or job
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
@@ -331,6 +337,7 @@ declare -A ACTIONS=(
     [backup]='1 backup_option changes'
     [members]='1 members_option changes'
     [database]='1 database_option changes'
+    [passwords]='1 passwords_action changes'
     [await-servers]='1 await_servers changes'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'
@@ -348,7 +355,7 @@ declare -A ACTIONS=(
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
-WITH_PROGRESS='' STARTING_TWICE=''
+WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS=''
 # The action before `--then`, with its operands.
 EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
@@ -374,6 +381,7 @@ read_options() { # ARGUMENTS
         --succeeded) SUCCEEDED+=" ${2-}" && shift ;;
         --keep) KEPT+=" ${2-}" && shift ;;
         --leave) LEFT+=" ${2-}" && shift ;;
+        --earlier) RESTORED_SECRETS+=" ${2-}" && shift ;;
         --copy) COPY=${2-} && shift ;;
         --found) START=found ;;
         --rejoin) START=rejoin RESTORING=yes ;;
@@ -491,7 +499,7 @@ die() {
 
 # --force stands for these. A new id does not belong here, because scripts pass --force without knowing about it.
 FORCED_IDS='edited-files firewall-removal other-authority ufw shared-data take-over-data removed-containers other-token stopped-server'
-REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs failed-statements backup-password undeclared-traffic"
+REFUSAL_IDS="$FORCED_IDS missing-mount port-in-use leased-address backup-differs failed-statements backup-password backup-login shared-backups database-password undeclared-traffic"
 REFUSED=''
 
 add_accepted() { # ID
@@ -1158,6 +1166,9 @@ other_storage() { if [ -e "${HERE%/nodes/*}/other-storage.env" ]; then echo "${H
 
 ACME=/etc/haproxy/acme.sh
 
+# Prints nothing for a proxy that proves its domains on port 80.
+dns_provider_of() { sed -n "s/^DNS_PROVIDER='\?\([^']*\).*/\1/p" "${1%.sh}.conf" 2>/dev/null; } # PATH of an acme.sh
+
 disk_is_new() { [ -e "$HERE/disk.sh" ] && ! cmp -s "$HERE/disk.sh" "$ETC/disk.sh"; }
 
 # The names of the secrets with URLs, which only a reporter of alerts has. The path of this folder's acme.sh, if it has one.
@@ -1607,6 +1618,11 @@ read_addresses() {
     print_from_docker inspect --type=container -f '{{.Name}} {{.Id}} {{.State.StartedAt}}{{range .NetworkSettings.Networks}}'\
 '{{with index . "IPAddress"}} {{.}}{{end}}{{with index . "GlobalIPv6Address"}} {{.}}{{end}}{{end}}' ${CLIENTS[*]} |
         sed -n 's|^/||p' | sort -u
+}
+
+# Prints nothing for a container in the network of its node.
+address_of_container() { # CONTAINER
+    print_from_docker inspect --type=container -f '{{range .NetworkSettings.Networks}}{{with index . "IPAddress"}}{{println .}}{{end}}{{end}}' "$1" | head -n 1
 }
 
 has_anonymous_volume() { facts_of "$1" && [[ "${FACT[volumes]} " =~ \ [0-9a-f]{64}\  ]]; } # CONTAINER
@@ -2412,13 +2428,16 @@ ufw_blocks() {
     command -v ufw >/dev/null && status=$(ufw status verbose 2>/dev/null) && [[ $status == 'Status: active'* && $status != *'allow (incoming)'* ]]
 }
 
+# Matches that setting in daemon.json and among the options of dockerd, without quotes and spaces.
+NFTABLES_BACKEND='firewall-backend[:=]?nftables'
+
 # Docker can be told to leave iptables alone, or to use nftables.
 docker_uses_iptables() {
     local pid settings
     pid=$(property docker.service MainPID)
     if [ "${pid:-0}" = 0 ] || ! unit_is_active docker.service || [ ! -e /sys/class/net/docker0 ]; then return 1; fi
     settings=$(cat "/proc/$pid/cmdline" "$DAEMON" 2>/dev/null | tr -d '"[:space:]\0')
-    [[ ! $settings =~ iptables[:=](false|0)|firewall-backend[:=]?nftables|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
+    [[ ! $settings =~ iptables[:=](false|0)|$NFTABLES_BACKEND|--config-file ]] && ! nft list table ip docker-bridges >/dev/null 2>&1
 }
 
 # Containers of this node are left out as in Docker's own rules, because their answers would bypass the translation.
@@ -2439,8 +2458,14 @@ has_docker_rules() {
     [[ $nat == *'-j DOCKER'* && $filter == *'-j DOCKER'* ]]
 }
 
-# No rule of another program can lift the drops of that backend.
-docker_uses_nftables() { grep -Eqs '"firewall-backend"[[:space:]]*:[[:space:]]*"nftables"' "$DAEMON"; }
+# No rule of another program can lift the drops of that backend. The settings tell what the next start of Docker uses.
+# The running Docker also knows a backend from a variable of its unit, or from another file.
+docker_uses_nftables() {
+    local settings
+    settings=$({ property docker.service ExecStart && cat "$DAEMON" 2>/dev/null; } | tr -d '"[:space:]')
+    if [[ $settings =~ $NFTABLES_BACKEND ]]; then return 0; fi
+    unit_is_active docker.service && try_docker info -f '{{json .}}' && [[ $ANSWER == *'"FirewallBackend":{"Driver":"nftables"'* ]]
+}
 
 # --- the containers of one-off commands ------------------------------------------------------------------------------
 # Owns their names, and the functions that run.sh gets.
@@ -2532,6 +2557,15 @@ is_package_default() { # TARGET
 lacks_kernel_modules() { [ -n "$KERNEL_MODULES" ] && ! modprobe -nq xt_addrtype; }
 
 lacks_nvme_tool() { [ -e "$HERE/disk.sh" ] && [ -e /dev/nvme0 ] && ! command -v nvme >/dev/null 2>&1; }
+
+# --- restic ----------------------------------------------------------------------------------------------------------
+# Owns the meaning of its messages.
+
+# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
+lacks_repository() { # MESSAGES of restic
+    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
+    [[ $1 =~ $pattern ]]
+}
 
 # --- a look into an image --------------------------------------------------------------------------------------------
 # Owns the container that is created for this.
@@ -2896,6 +2930,8 @@ RECORDS_TO_FORGET=(
     'last-switch'
     'member-key'
     'former-secrets'
+    'earlier-secrets'
+    'passwords'
     'images'
     'builds'
     'running-builds'
@@ -3013,6 +3049,11 @@ services_with() { # FILE
         if [ -e "$path" ]; then path=${path#"$BACKUPS"/} && echo "${path%%/*}"; fi
     done
 }
+
+# backup.sh keeps the copy of `restore --beside` in the folder `copy`.
+services_with_copy() { services_with copy/backup.sh; }
+
+program_of_copy() { echo "$BACKUPS/$1/copy/backup.sh"; } # SERVICE
 
 chosen_backup() { print_file "$BACKUPS/$1/chosen"; } # SERVICE
 
@@ -4187,6 +4228,31 @@ newly_enabled_services() { enabled_services | grep -vxFf "$ENABLED_BEFORE"; }
 
 forget_enabled_services() { remove_file "$ENABLED_BEFORE"; }
 
+# --- passwords that a deployment is changing -------------------------------------------------------------------------
+# Owns the values that a database or a storage can have meanwhile. With them, any later run can finish or undo the change.
+
+# The files containers/CONTAINER/VARIABLE and backups/SERVICE, with a value in Base64 on each line.
+PASSWORDS=$STATE/passwords
+
+has_known_passwords() { [ -e "$PASSWORDS/$1" ]; } # FILE
+
+# Prints the recorded values and further ones, in the same format.
+known_passwords() { # FILE VALUES
+    local value
+    {
+        print_file "$PASSWORDS/$1"
+        for value in "${@:2}"; do printf %s "$value" | base64 -w0 && echo; done
+    } | awk 'NF && !seen[$0]++'
+}
+
+is_first_password() { [ "$(head -n 1 "$PASSWORDS/$1")" = "$(printf %s "$2" | base64 -w0)" ]; } # FILE VALUE
+
+record_passwords() { write_private "$PASSWORDS/$1" "$(known_passwords "$@")"; } # FILE VALUES
+
+forget_passwords() { remove_for_good "$PASSWORDS/$1"; } # FILE
+
+forget_passwords_of_containers() { if [ -e "$PASSWORDS/containers" ]; then change rm -rf "$PASSWORDS/containers"; fi; }
+
 # --- the present host ports of sites ---------------------------------------------------------------------------------
 # Owns the file from which Compose reads them.
 
@@ -4305,7 +4371,7 @@ recall_running_containers() { # CONTAINERS
 }
 
 # --- secrets ---------------------------------------------------------------------------------------------------------
-# Owns secrets.env, and the digests of its former values.
+# Owns secrets.env, its values from before an unfinished deployment, and the digests of its former values.
 
 # The files of host processes with their secrets, in memory until this script ends.
 FILLED_FILES=''
@@ -4321,6 +4387,9 @@ load_secrets() {
     if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
     for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
+    for name in $RESTORED_SECRETS; do
+        if [ -e "$EARLIER_SECRETS/$name" ]; then read_secrets "$EARLIER_SECRETS/$name"; fi
+    done
     if [ -n "$NEW_SECRETS" ]; then read_secrets "$NEW_SECRETS"; fi
     for name in "${!earlier[@]}"; do
         if [ "${earlier[$name]}" != "${SECRET_VALUES[$name]}" ]; then REPLACED_VALUES[$name]=${earlier[$name]} && report_text changed-secrets "$name"; fi
@@ -4346,9 +4415,34 @@ install_secrets() {
     if ! secrets_change; then return; fi
     say "  put $SECRETS_FILE"
     report_text put "$SECRETS_FILE"
-    record_former_secrets
+    record_earlier_secrets
+    # After a rollback, the value that has failed is still the one that the user wants.
+    if [ -z "$RESTORED_SECRETS" ]; then record_former_secrets; fi
     write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
 }
+
+# A file for each secret that a deployment has begun to change, with its line from before. The end of a deployment removes them.
+EARLIER_SECRETS=$STATE/earlier-secrets
+
+record_earlier_secrets() {
+    local name FILLED
+    # With that option, a person has changed a password in its database, so a rollback could not change it back.
+    if [ -z "$HOLDER" ] || accepts database-password; then return; fi
+    for name in "${!REPLACED_VALUES[@]}"; do
+        if [ -e "$EARLIER_SECRETS/$name" ]; then continue; fi
+        FILLED=$name= && encode quoted "${REPLACED_VALUES[$name]}"
+        write_private "$EARLIER_SECRETS/$name" "$FILLED"
+    done
+}
+
+unfinished_secrets() {
+    local path
+    for path in "$EARLIER_SECRETS"/*; do
+        if [[ -e $path && $path != *.new ]]; then echo "${path##*/}"; fi
+    done
+}
+
+forget_earlier_secrets() { if [ -e "$EARLIER_SECRETS" ]; then change rm -rf "$EARLIER_SECRETS" && change sync "$STATE"; fi; }
 
 # NAME SALT DIGEST for each replaced value, newest first.
 FORMER_SECRETS=$STATE/former-secrets
@@ -4552,7 +4646,7 @@ mark_unfinished() { [ -e "$ROOT$UNFINISHED" ] || mark_rules_loaded; }
 
 mark_finished() { remove_file "$ROOT$UNFINISHED"; }
 
-# --- the known security updates --------------------------------------------------------------------------------------
+# --- the known updates -----------------------------------------------------------------------------------------------
 # Owns their cache. apt needs seconds for that list, and the watcher asks each minute.
 
 KNOWN_UPDATES=/run/rancher-gen-security-updates
@@ -4605,6 +4699,89 @@ report_targets() {
         report_text targets "$address"
         if is_drained "$address"; then report_text drained "$address"; fi
     done
+}
+
+# --- the keys of a user ----------------------------------------------------------------------------------------------
+# Owns the question whether sshd accepts one of them. Source: sshd(8), "Authorized_keys file format" and "Files".
+
+key_files_of() { # USER SETTINGS
+    local user=$1 settings=$2 uid home path paths=()
+    IFS=: read -r _ _ uid _ _ home _ < <(getent passwd "$user")
+    read -ra paths < <(sshd_values "$settings" authorizedkeysfile)
+    for path in ${paths[@]+"${paths[@]}"}; do
+        path=${path//%h/"$home"} path=${path//%u/"$user"} path=${path//%U/"$uid"}
+        if [[ $path != /* ]]; then path=$home/$path; fi
+        if [ -f "$path" ] && [ -s "$path" ]; then echo "$path"; fi
+    done
+}
+
+# Debian's sshd lets a group write whose only member is the user.
+is_private_group() { # GROUP USER
+    [[ -e /etc/debian_version && $1 == "$2" && $(getent group "$1") =~ :($2)?$ ]]
+}
+
+# Prints the first path from a file up to the home folder that `StrictModes` rejects.
+unsafe_path_to() { # FILE USER
+    local path user=$2 home owner group mode
+    path=$(readlink -f "$1") home=$(readlink -f "$(getent passwd "$user" | cut -d: -f6)")
+    while read -r owner group mode < <(stat -c '%U %G %a' "${path:-/}"); do
+        if [[ $owner != root && $owner != "$user" ]] || ((8#$mode & 2)) || { ((8#$mode & 16)) && ! is_private_group "$group" "$user"; }; then
+            echo "${path:-/}"
+            return 0
+        fi
+        if [[ -z $path || $path == "$home" ]]; then break; fi
+        path=${path%/*}
+    done
+    return 1
+}
+
+is_revoked_key() { # LINE SETTINGS
+    local line=$1 list
+    list=$(sshd_values "$2" revokedkeys)
+    if [ "${list:-none}" = none ]; then return 1; fi
+    # Without its list, sshd refuses all keys. The list is binary, or has a key on each line.
+    if [ ! -r "$list" ] || [[ $(ssh-keygen -Qf "$list" /dev/stdin <<<"$line" 2>/dev/null) == *REVOKED* ]]; then return 0; fi
+    [[ $line =~ AAAA[A-Za-z0-9+/]+ ]] && grep -qF -- "${BASH_REMATCH[0]}" "$list"
+}
+
+# Succeeds if a line gives a shell from everywhere, with no end. cloud-init writes a key with a forced command for root.
+is_usable_key() { # LINE SETTINGS
+    local line=$1 settings=$2 bits type least
+    if [[ ${line,,} =~ (command|from|expiry-time)=\"|cert-authority[,[:space:]] ]]; then return 1; fi
+    [[ $line =~ (^|[[:space:]])((sk|ssh|ecdsa)-[^[:space:]]+)[[:space:]]+AAAA ]] || return 1
+    type=${BASH_REMATCH[2]}
+    read -r bits _ < <(ssh-keygen -lf /dev/stdin <<<"$line" 2>/dev/null) || return 1
+    if [ "$type" = ssh-rsa ]; then
+        least=$(sshd_values "$settings" requiredrsasize) type='ssh-rsa|rsa-sha2-256|rsa-sha2-512'
+        [ "$bits" -ge "${least:-1024}" ] || return 1
+    fi
+    # Before OpenSSH 8.5, the setting has the second name.
+    [[ ,$(sshd_values "$settings" 'pubkeyaccepted\(algorithms\|keytypes\)'), =~ ,($type), ]] && ! is_revoked_key "$line" "$settings"
+}
+
+# Prints why a key is not certain to let a user in, and fails if it is.
+why_no_key_works() { # USER SETTINGS
+    local user=$1 settings=$2 reason="$1 has no key in ~$1/.ssh/authorized_keys" file path keys line
+    if ! has_line "$settings" 'pubkeyauthentication yes'; then echo "$user may use no key, because of \`PubkeyAuthentication no\`" && return; fi
+    while IFS= read -r file; do
+        if ! has_line "$settings" 'strictmodes no' && path=$(unsafe_path_to "$file" "$user"); then
+            reason="sshd ignores the keys of $user, because another user owns $path or can write there"
+        # sshd opens the file as that user.
+        elif ! keys=$(chroot --userspec="$user" / cat "$file" 2>/dev/null); then
+            reason="$user cannot read $file"
+        else
+            while IFS= read -r line; do
+                if is_usable_key "$line" "$settings"; then return 1; fi
+            done <<<"$keys"
+            reason="each key in $file is restricted, damaged, revoked, or of a type or size that sshd refuses"
+        fi
+    done < <(key_files_of "$user" "$settings")
+    echo "$reason"
+}
+
+# A command or an authority can know keys that no file has.
+has_other_source_of_keys() { # SETTINGS
+    sshd_values "$1" '\(authorizedkeyscommand\|trustedusercakeys\)' | grep -qvx none
 }
 
 # --- restores --------------------------------------------------------------------------------------------------------
@@ -5213,6 +5390,7 @@ report_health() {
         if [ "$SAVES" = no ]; then WHY='it cannot save, and a restart would lose its latest writes'; fi
         service_problem "$name" "$WHY"
         if [ "$ACTION" = status ] && ! is_process "$name"; then advise_on_container "$name"; fi
+        if [ "$ACTION" = inspect ] && was_stopped_by_hand "$name"; then report_text stopped-by-hand "$name"; fi
         failed=yes
     done
     report_held_back && [ -z "$failed" ]
@@ -5231,6 +5409,10 @@ advise_on_container() { # NAME, with the WHY of its health
 
 # After a crash, Docker would start such a container again.
 was_stopped_by_hand() { # NAME, with the WHY of its health
+    if is_process "$1"; then
+        [[ $WHY == *' is inactive' ]]
+        return
+    fi
     [[ $WHY =~ ^it\ ended\ with\ exit\ code\ [0-9]+$ ]] && facts_of "$1" && [[ ${FACT[policy]} == always || ${FACT[policy]} == unless-stopped ]]
 }
 
@@ -5513,32 +5695,36 @@ tell_large_mtu() {
 }
 
 # --- logins with a password ------------------------------------------------------------------------------------------
-# Owns the questions whether they can be turned off, and who depends on them.
+# Owns the questions whether they can be turned off, who depends on them, and who keeps them.
 
-SSHD_CONFIG=/etc/ssh/sshd_config
 SHADOW=/etc/shadow
+PAM_SETTINGS=/etc/pam.d
+# These modules ask for nothing but the password in /etc/shadow. `report_password_users` names the users of a directory.
+PLAIN_PAM_MODULES='pam_(unix|deny|permit|env|cap|faildelay|faillock|tally2?|nologin|sepermit|succeed_if|localuser|usertype|sss|ldap|winbind)\.so'
 
-# A `Match` block overrides both the drop-in and the options of `sshd`.
-sshd_settings_for() { # USER [OPTIONS]
-    sshd -T -C "user=$1,host=localhost,addr=127.0.0.1" "${@:2}" 2>/dev/null
+has_password() { # USER SETTINGS
+    local hash
+    hash=$(awk -F: -v user="$1" '$1 == user { print $2 }' "$SHADOW")
+    if [ -n "$hash" ]; then [[ $hash != [\!*]* ]]; else has_line "$2" 'permitemptypasswords yes'; fi
 }
 
-# A key with a forced command gives no shell. cloud-init writes one for root.
-has_authorized_key() { # USER SETTINGS
-    local user=$1 settings=$2 uid home path paths=()
-    IFS=: read -r _ _ uid _ _ home _ < <(getent passwd "$user")
-    read -ra paths < <(sed -n 's/^authorizedkeysfile //p' <<<"$settings")
-    for path in ${paths[@]+"${paths[@]}"}; do
-        path=${path//%h/"$home"} path=${path//%u/"$user"} path=${path//%U/"$uid"}
-        if [[ $path != /* ]]; then path=$home/$path; fi
-        if [ -f "$path" ] && grep -v 'command="' "$path" | grep -E '^[^#]*(ssh|ecdsa)-[a-z0-9]' >/dev/null; then return 0; fi
-    done
-    return 1
+# Accounts of programs have low numbers, or no shell.
+is_person() { # USER
+    local uid shell
+    IFS=: read -r _ _ uid _ _ _ shell < <(getent passwd "$1")
+    [[ $uid -ge 1000 && ! $shell =~ /(nologin|false)$ ]]
+}
+
+# For example a one-time code, with which a user needs neither a password nor a key.
+pam_asks_for_more() {
+    grep -hsE '^[[:space:]]*-?auth[[:space:]].*\.so' "$PAM_SETTINGS"/{sshd,common-auth,password-auth} | grep -qvE "$PLAIN_PAM_MODULES"
 }
 
 is_allowed_user() { # USER SETTINGS
     local user=$1 settings=$2 pattern patterns
-    patterns=$(sed -n 's/^allowusers //p' <<<"$settings")
+    # The other values allow root at most a key.
+    if [[ $user == root && $(sshd_values "$settings" permitrootlogin) =~ ^(no|.*-.*)$ ]]; then return 1; fi
+    patterns=$(sshd_values "$settings" allowusers)
     while read -r pattern; do
         # shellcheck disable=SC2053 # it is a pattern
         if [[ -z $pattern || $user == ${pattern%@*} ]]; then return 0; fi
@@ -5546,21 +5732,38 @@ is_allowed_user() { # USER SETTINGS
     return 1
 }
 
-depends_on_password() { # USER
-    local user=$1 settings key=''
-    settings=$(sshd_settings_for "$user")
-    if [ "$user" = root ] && ! has_line "$settings" 'permitrootlogin yes'; then return 1; fi
-    if has_authorized_key "$user" "$settings"; then key=publickey; fi
-    is_allowed_user "$user" "$settings" && sshd_admits "$settings" "$key" &&
-        ! sshd_admits "$(sshd_settings_for "$user" "${ONLY_KEYS[@]/#/-o}")" "$key"
+# Prints why the drop-in can lock a user out, and fails if it cannot. A `Match` block overrides the drop-in.
+why_locked_out() { # USER CONNECTION
+    local user=$1 before after key_problem=''
+    if ! before=$(sshd_settings -C "user=$user,$2") || ! after=$(restricted_sshd_settings -C "user=$user,$2"); then
+        echo "the settings of $user are unknown, because this fails: sshd -T -C user=$user,$2"
+        return
+    fi
+    is_allowed_user "$user" "$before" || return 1
+    # The deployment proves the key of its own user, which can also come from a certificate or a command.
+    if [ "$user" != "${SUDO_USER:-root}" ]; then key_problem=$(why_no_key_works "$user" "$before"); fi
+    if [ -n "$key_problem" ] && sshd_admits "$before" && ! sshd_admits "$after"; then
+        if has_password "$user" "$before" || { is_person "$user" && pam_asks_for_more; }; then echo "$key_problem" && return; fi
+    fi
+    if ! sshd_admits "$before" publickey || sshd_admits "$after" publickey; then return 1; fi
+    # PAM can ask for the second factor of a user who has no password.
+    if [[ -z $key_problem || -n $(key_files_of "$user" "$before") ]] || { is_person "$user" && has_other_source_of_keys "$before"; }; then
+        echo "$user needs a second factor, because of \`AuthenticationMethods $(sshd_values "$before" authenticationmethods)\`"
+        return
+    fi
+    return 1
 }
 
-report_password_users() {
-    local user password unit
-    while IFS=: read -r user password _; do
-        # The deployment proves the login of its own user, whose key can also come from a certificate or a command.
-        if [[ -z $password || $password == [\!*]* || $user == "${SUDO_USER:-root}" ]]; then continue; fi
-        if depends_on_password "$user"; then report_text password-users "$user"; fi
+report_password_users() { # SETTINGS
+    local connections connection user reason unit
+    connections=$(sample_connections "$1")
+    while IFS=: read -r user _; do
+        for connection in $connections; do
+            reason=$(why_locked_out "$user" "$connection") || continue
+            report_text password-users "$user"
+            report_text lockout-reasons "$reason"
+            break
+        done
     done <"$SHADOW"
     # A directory need not list its users.
     for unit in sssd nslcd winbind; do
@@ -5568,18 +5771,56 @@ report_password_users() {
     done
 }
 
-report_logins() {
+# Prints the users whom a `Match` block lets in with only a password.
+users_with_exception() { # SETTINGS; the FUNCTION that prints those of a connection
+    local settings_function=$2 connections connection user settings
+    if [ -z "$(files_with_passwords match)" ]; then return; fi
+    connections=$(sample_connections "$1")
+    while IFS=: read -r user _; do
+        has_password "$user" "$1" || continue
+        for connection in $connections; do
+            settings=$("$settings_function" -C "user=$user,$connection") || continue
+            if is_allowed_user "$user" "$settings" && sshd_admits "$settings"; then echo "$user" && break; fi
+        done
+    done <"$SHADOW"
+}
+
+can_restrict_logins() {
     local settings
-    if [ -z "$ALLOWS_ONLY_KEYS" ] || has_confirmed_logins || ! command -v sshd >/dev/null; then return; fi
-    if ! settings=$(sshd -T 2>/dev/null); then
-        say "  note: it is unknown whether sshd accepts passwords. To see why, run there: sshd -T"
+    ! has_confirmed_logins && sshd_includes_drop_in && settings=$(restricted_sshd_settings) && ! sshd_admits "$settings"
+}
+
+# Prints a sentence with the file that allows passwords, and one with the remedy.
+describe_passwords() { # PLACE, such as " on port 22"
+    local files
+    files=$(files_with_passwords global)
+    printf 'sshd accepts passwords%s, because %s. ' "$1" "${files:+of }${files:-$SSHD_CONFIG does not turn them off}"
+    if [ -n "$ALLOWS_ONLY_KEYS" ] && can_restrict_logins; then
+        echo "To turn them off: $(operator_command deploy)"
+    elif [ -z "$ALLOWS_ONLY_KEYS" ]; then
+        echo "Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` as the first lines of $SSHD_CONFIG, and reload sshd"
+    elif sshd_includes_drop_in; then
+        echo "sshd reads that before ${SSHD_DROP_IN##*/}. Remove \`PasswordAuthentication\` and \`KbdInteractiveAuthentication\` there, reload sshd, and deploy"
+    else
+        echo "To let \`deploy\` turn them off, begin $SSHD_CONFIG with: Include ${SSHD_DROP_IN%/*}/*.conf"
+    fi
+}
+
+UNKNOWN_PASSWORDS='it is unknown whether sshd accepts passwords. To see why, run there: sshd -T'
+
+report_logins() {
+    local settings user
+    if [ -z "$ALLOWS_ONLY_KEYS" ] || ! command -v sshd >/dev/null; then return; fi
+    if ! settings=$(sshd_settings); then
+        say "  note: $UNKNOWN_PASSWORDS"
     elif ! has_unconfirmed_logins && ! sshd_admits "$settings"; then
         return
-    elif grep -qsiE '^[[:space:]]*Include[[:space:]]+(/etc/ssh/)?sshd_config\.d/\*\.conf' "$SSHD_CONFIG"; then
+    elif can_restrict_logins; then
         report restricts-logins true
-        report_password_users
+        report_password_users "$settings"
+        for user in $(users_with_exception "$settings" restricted_sshd_settings); do report_text kept-passwords "$user"; done
     else
-        say "  note: sshd keeps its passwords. To let \`deploy\` turn them off, begin $SSHD_CONFIG with: Include /etc/ssh/sshd_config.d/*.conf"
+        say "  note: $(describe_passwords '')"
     fi
 }
 
@@ -5709,9 +5950,16 @@ report_installed_secrets() {
     report_secret_digests $(sed -n 's/^\([A-Za-z0-9_]*\)=.*/\1/p' "$ETC/secrets.env.example" 2>/dev/null)
 }
 
+# Prints the secrets of which the installed databases and backups have a copy. A service that moves away takes that copy along.
+stored_secrets() {
+    grep -Eohs '[{][{] secret [A-Za-z0-9_]+|^BACKUP_PASSWORD[A-Za-z0-9_]*' "$ETC"/passwords/*/*.template "$ETC/secrets.env.example" | sed 's/.* //'
+}
+
 report_new_secrets() {
     local name
-    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"}
+    # shellcheck disable=SC2046 # names of secrets
+    report_secret_digests ${SECRETS[@]+"${SECRETS[@]#* }"} $(stored_secrets)
+    for name in $(unfinished_secrets); do report_text unfinished-secrets "$name"; done
     for name in "${!REPLACED_VALUES[@]}"; do
         if is_former_value "$name"; then report_text reverted-secrets "$name"; fi
     done
@@ -5756,6 +6004,90 @@ visit_sites() { # REQUESTS
     done < <(request_sites "$1" 2>/dev/null 4>&- 5>&- | sort -n)
 }
 
+# --- the files of sshd -----------------------------------------------------------------------------------------------
+# Owns their reading. `sshd -T` prints the values for one connection, but neither their origin nor the `Match` blocks.
+
+SSHD_CONFIG=/etc/ssh/sshd_config
+PASSWORD_SETTING='^(password|kbdinteractive|challengeresponse)authentication '
+
+# Prints the lines in the order in which sshd reads them: FILE, `global` or `match`, and the setting with its keyword in lower case.
+# The setting `-` marks the place of the drop-in, also before it exists. Source: sshd_config(5), `Include`.
+sshd_lines() { # [FILE SCOPE DEPTH]
+    local file=${1-$SSHD_CONFIG} scope=${2-global} depth=${3-0} keyword value pattern patterns included
+    if [ "$file" = "$SSHD_DROP_IN" ]; then echo "$file$TAB$scope$TAB-"; fi
+    if [ ! -f "$file" ] || [ "$depth" -gt 16 ]; then return 0; fi
+    while IFS=$' \t=\r' read -r keyword value || [ -n "$keyword" ]; do
+        keyword=${keyword,,} value=${value%%[[:space:]]#*} value=${value//[\"$'\r']/}
+        case $keyword in
+        '' | \#*) continue ;;
+        match) scope=match ;;
+        esac
+        echo "$file$TAB$scope$TAB$keyword $value"
+        if [ "$keyword" != include ]; then continue; fi
+        read -ra patterns <<<"$value"
+        for pattern in ${patterns[@]+"${patterns[@]}"}; do
+            if [[ $pattern != /* ]]; then pattern=${SSHD_CONFIG%/*}/$pattern; fi
+            while IFS= read -r included; do sshd_lines "$included" "$scope" "$((depth + 1))"; done < <(included_files "$pattern" | sort -u)
+        done
+    done <"$file"
+}
+
+included_files() { # PATTERN
+    compgen -G "$1"
+    # shellcheck disable=SC2053 # it is a pattern
+    if [[ $SSHD_DROP_IN == $1 ]]; then echo "$SSHD_DROP_IN"; fi
+}
+
+sshd_includes_drop_in() { has_line "$(sshd_lines)" "$SSHD_DROP_IN${TAB}global$TAB-"; }
+
+# Like `sshd_settings`, as they will be with the drop-in. sshd takes the first value of each setting, and reads its options first.
+restricted_sshd_settings() { # [OPTIONS]
+    local earlier
+    mapfile -t earlier < <(sshd_lines | awk -F"$TAB" -v setting="$PASSWORD_SETTING" '
+        $3 == "-" { is_later = 1 }
+        !is_later && $2 == "global" && $3 ~ setting { print "-o" $3 }')
+    sshd_settings "$@" ${earlier[@]+"${earlier[@]}"} "${ONLY_KEYS[@]/#/-o}"
+}
+
+# Prints the files whose lines turn passwords on. Outside of `Match` blocks, only the first line of a setting counts.
+files_with_passwords() { # global|match
+    sshd_lines | awk -F"$TAB" -v scope="$1" -v setting="$PASSWORD_SETTING" '
+        $2 != scope || scope == "global" && is_set[substr($3, 1, index($3, " "))]++ { next }
+        tolower($3) ~ setting "yes" || scope == "match" && $3 ~ /^authenticationmethods( | .* )(any|password|keyboard)/ {
+            if (!is_named[$1]++) files = files (files ? " and " : "") $1
+        }
+        END { print files }'
+}
+
+# Prints values for `sshd -C`, without the user: a connection from outside, and one for each pattern that a `Match` line has for it.
+sample_connections() { # SETTINGS
+    local settings=$1
+    sshd_lines | cut -f3 | awk -v port="$(sshd_values "$settings" port | head -n 1)" '
+        function example(criterion, pattern) {
+            sub(/\/.*/, "", pattern)
+            gsub(/[*?]/, "1", pattern)
+            if (criterion ~ /address/ && pattern !~ /:/) while (split(pattern, bytes, ".") < 4) pattern = pattern ".1"
+            return pattern
+        }
+        function reset() { value["host"] = "client.invalid"; value["address"] = value["localaddress"] = "192.0.2.1"; value["localport"] = port ? port : 22 }
+        function sample() { print "host=" value["host"] ",addr=" value["address"] ",laddr=" value["localaddress"] ",lport=" value["localport"] }
+        BEGIN { reset(); sample() }
+        $1 == "match" {
+            reset()
+            gsub(/=/, " ")
+            for (field = 2; field < NF; field += 2) {
+                criterion = tolower($field)
+                if (!(criterion in value)) continue
+                # The first pattern comes last, so that it stays for the next criterion.
+                for (position = split($(field + 1), patterns, ","); position > 0; position--) {
+                    if (patterns[position] ~ /^!/) continue
+                    value[criterion] = example(criterion, patterns[position])
+                    sample()
+                }
+            }
+        }' | sort -u
+}
+
 # --- automatic updates and the time service --------------------------------------------------------------------------
 # Owns the questions whether the node has them, and which updates they leave out.
 
@@ -5768,17 +6100,18 @@ wants_automatic_updates() { [ -e "$HERE/apt.conf" ] && allows_automatic_updates;
 
 has_automatic_updates() { [ -e "$APT_SETTINGS" ] && allows_automatic_updates; }
 
-# Prints the packages with a security update that the automatic updates leave out. Fails if apt cannot tell.
-held_security_updates() {
+# Prints the packages with an update that the automatic updates leave out. Fails if apt cannot tell.
+# Each update from the distribution counts, because a point release also closes holes that its security archive never had.
+held_updates() {
     local packages package version
     if ! packages=$(print_known_updates); then
-        packages=$(waiting_security_updates) || return 1
+        packages=$(waiting_updates '-security|[ ,]o=(debian|ubuntu)(,|$)') || return 1
         note_known_updates "$packages"
     fi
     while read -r package version; do
         # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
         if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(installed_engine)"[!0-9]* ]]; then echo "$package"; fi
-    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages")
+    done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages") | uniq
 }
 
 TIMESYNCD=/lib/systemd/systemd-timesyncd
@@ -5800,8 +6133,16 @@ has_stopped_time_service() {
 
 CONTROL_GROUPS=/sys/fs/cgroup PROCESS_FILES=/proc
 
+# Prints the settings with their keywords in lower case, as sshd did before OpenSSH 10.4. Fails if they do not tell about passwords.
+sshd_settings() { # [OPTIONS]
+    sshd -T "$@" 2>/dev/null | awk '{ $1 = tolower($1); is_known[$1] = 1; print }
+        END { exit !(is_known["passwordauthentication"] && is_known["kbdinteractiveauthentication"]) }'
+}
+
+sshd_values() { sed -n "s/^$2 //p" <<<"$1"; } # SETTINGS KEYWORD
+
 # Succeeds if a user can log in who has a password, and with `publickey` also a key. Source: sshd_config(5), `AuthenticationMethods`.
-sshd_admits() { # SETTINGS from `sshd -T`; [publickey]
+sshd_admits() { # SETTINGS [publickey]
     local settings=$'\n'$1$'\n' usable=" ${2-} " lists='publickey password keyboard-interactive' list method
     if [[ $settings == *$'\npasswordauthentication yes\n'* ]]; then usable+='password '; fi
     # With PAM, keyboard-interactive asks for the password too. Before OpenSSH 8.7, it is called challenge-response.
@@ -5816,19 +6157,19 @@ sshd_admits() { # SETTINGS from `sshd -T`; [publickey]
     return 1
 }
 
-# A password as the second factor is no way in.
-sshd_accepts_passwords() { sshd_admits "$(sshd -T 2>/dev/null)"; }
+# A password as the second factor is no way in. Returns 2 if sshd cannot tell.
+sshd_accepts_passwords() {
+    local settings
+    settings=$(sshd_settings) || return 2
+    sshd_admits "$settings"
+}
 
-# Prints a port of sshd that the firewall opens to all addresses, if a password is enough there.
-public_port_with_passwords() {
-    local key port
-    sshd_accepts_passwords || return 1
-    while read -r key port; do
-        if [ "$key" = port ] && grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then
-            echo "$port"
-            return 0
-        fi
-    done < <(sshd -T 2>/dev/null)
+# Prints a port of sshd that the firewall opens to all addresses.
+public_port_of_sshd() { # SETTINGS
+    local port
+    for port in $(sshd_values "$1" port); do
+        if grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then echo "$port" && return; fi
+    done
     return 1
 }
 
@@ -5837,12 +6178,32 @@ has_unsynchronised_clock() {
     ! systemd-detect-virt -cq 2>/dev/null && [ "$(timeout 5 timedatectl show -p NTPSynchronized 2>/dev/null)" = NTPSynchronized=no ]
 }
 
-# Prints PACKAGE and its new VERSION, as far as the lists of apt know them. It downloads nothing.
-waiting_security_updates() {
-    local simulation
+# Prints PACKAGE and VERSION, for each version from these archives that an upgrade would install or skip over. It downloads nothing.
+waiting_updates() { # PATTERN for the `release` line of an archive in `apt-cache policy`, in lower case
+    local simulation packages archives versions
     command -v apt-get >/dev/null 2>&1 || return 0
     simulation=$(timeout 20 apt-get -s -o Debug::NoLocking=1 dist-upgrade 2>/dev/null) || return 1
-    awk '$1 == "Inst" && tolower($0) ~ /\(.*-security/ { sub(/^[^(]*\(/, $2 " "); print $1, $2 }' <<<"$simulation"
+    mapfile -t packages < <(awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }' <<<"$simulation")
+    if [ "${#packages[@]}" = 0 ]; then return 0; fi
+    archives=$(timeout 20 apt-cache policy 2>/dev/null) || return 1
+    versions=$(timeout 20 apt-cache policy "${packages[@]}" 2>/dev/null) || return 1 # never empty
+    # The table of a package begins with the highest version, and has `***` at the installed one.
+    printf '%s\n' "$archives" "$versions" | awk -v pattern="$1" '
+        function archive_of(line) { sub(/^ *-?[0-9]+ /, "", line); return line }
+        $1 == "release" && tolower($0) ~ pattern { counts[archive_of(previous)] = 1 }
+        { previous = $0 }
+        /^[^ ]+:$/ { package = substr($1, 1, length($1) - 1); is_waiting = 0 }
+        $1 == "Candidate:" { candidate = $2 "" }
+        $1 == "***" { is_waiting = 0 }
+        /^     [^ ]+ -?[0-9]+( |$)/ && $2 !~ /[^-0-9]/ { version = $1 ""; if (version == candidate) is_waiting = 1 }
+        is_waiting && (archive_of($0) in counts) && !seen[package, version]++ { print package, version }'
+}
+
+# Prints the names of the packages.
+waiting_security_updates() {
+    local updates
+    updates=$(waiting_updates -security) || return 1
+    printf %s "$updates" | awk '!seen[$1]++ { print $1 }'
 }
 
 # Prints a program or a library that an update has replaced since the start of a unit.
@@ -6860,6 +7221,9 @@ check_backups() {
         report_item backup-ages "[\"$service\",{\"last\":$AGE,\"proven\":$proven}]"
     done
     for service in $(unfinished_restores); do problem restore "$service" "a restore of $service has not finished"; done
+    for service in $(services_with_copy); do
+        problem database-copy "$service" "a copy of a backup of $service takes room. To remove it, run on $NODE: $(program_of_copy "$service") remove-copy $service"
+    done
 }
 
 # --- the promise about the version -----------------------------------------------------------------------------------
@@ -7363,7 +7727,7 @@ report_acme() {
         if [[ $name == '*.'* ]]; then title="the wildcard certificate of ${name#??}"; fi
         if [ "$state" != valid ]; then
             problem domain "$name" "$title has the state $state"
-        elif [ -z "$problem" ] || ! grep -qs '^DNS_PROVIDER=' "${script%.sh}.conf"; then
+        elif [ -z "$problem" ] || [ -z "$(dns_provider_of "$script")" ]; then
             continue
         elif [[ $problem == 'an order has started'* ]]; then
             # An order through a DNS provider can take several rounds of the watcher.
@@ -7485,21 +7849,39 @@ explain_blocked_connections() { # FAILED...
 # Automatic updates make a pending restart an alert, because no person has seen the update.
 
 check_upkeep() {
-    local port packages
+    local packages
     if [ -z "$WITH_RESULT" ] || [ -n "$HOLDER" ]; then return; fi
-    if port=$(public_port_with_passwords); then
-        report_row problems upkeep passwords \
-            "sshd accepts passwords on port $port, which is open to the internet. Check that your key works, write \`PasswordAuthentication no\` and \`KbdInteractiveAuthentication no\` as the first lines of /etc/ssh/sshd_config, and reload sshd"
-    fi
+    check_passwords
     if has_unsynchronised_clock; then
         report_row problems upkeep clock "the clock is not synchronised, and certificates and backups depend on it. To see why, run there: timedatectl"
     fi
     mapfile -t packages < <(waiting_security_updates)
     if [ "${#packages[@]}" != 0 ]; then
         report_row problems upkeep updates \
-            "packages with a security update: ${#packages[@]}, such as ${packages[0]% *}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
+            "packages with a security update: ${#packages[@]}, such as ${packages[0]}. To install them on one node after another: $(operator_command reboot "--upgrade --if-needed")"
     fi
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
+}
+
+# Without `ssh-keys-only`, passwords are the administrator's choice, unless the whole internet can try them.
+check_passwords() {
+    local settings port place='' users
+    command -v sshd >/dev/null || return 0
+    if ! settings=$(sshd_settings); then
+        if [ -n "$ALLOWS_ONLY_KEYS" ]; then report_row problems upkeep passwords "$UNKNOWN_PASSWORDS"; fi
+        return
+    fi
+    if port=$(public_port_of_sshd "$settings"); then place=" on port $port, which is open to the internet"; fi
+    if [ -z "$ALLOWS_ONLY_KEYS$place" ]; then return; fi
+    if sshd_admits "$settings"; then
+        report_row problems upkeep passwords "$(describe_passwords "$place")"
+        return
+    fi
+    users=$(users_with_exception "$settings" sshd_settings)
+    if [ -n "$users" ]; then
+        report_row problems upkeep passwords \
+            "sshd accepts the password of ${users//$'\n'/, }$place, because of a \`Match\` block in $(files_with_passwords match)"
+    fi
 }
 
 check_pending_restart() {
@@ -7509,10 +7891,10 @@ check_pending_restart() {
         alert_restart - 'an update needs a reboot' 'To reboot one node after another' --if-needed
     fi
     check_replaced_files alert_restart
-    if ! packages=$(held_security_updates); then
+    if ! packages=$(held_updates); then
         undecided restart held-updates
     elif [ -n "$packages" ]; then
-        alert_restart held-updates "security updates wait that would restart services: ${packages//$'\n'/, }" \
+        alert_restart held-updates "updates wait that can close security holes, and would restart services: ${packages//$'\n'/, }" \
             'To install them on one node after another' '--upgrade --if-needed'
     fi
 }
@@ -7628,12 +8010,6 @@ search_backups() { # SERVICE
     report_string unreadable "$(printf %s "$told" | without_secrets | grep -v '^Is there a repository' | head -n 3)"
 }
 
-# restic 0.14 has one exit code for all failures. S3 also says of a wrong access key that it does not exist.
-lacks_repository() { # MESSAGES of restic
-    local pattern='repository does not exist|unable to open config file: .*((file|specified key|specified bucket|<config/>) does not exist|no such file)'
-    [[ $1 =~ $pattern ]]
-}
-
 report_backups() { # SERVICE LIST
     local time id data bytes cluster term number node machine fields
     while read -r time id data bytes _ _ cluster term number node machine _; do
@@ -7663,14 +8039,32 @@ why_not_listed() { # SERVICE MESSAGES
     grep -v '^Is there a repository' <<<"$2" | sed 's/^/  /'
 }
 
-stage_backup() { # SERVICE CHOICE
-    local told name image build PINNED_IMAGE=''
-    prepare
+# Sets PINNED_IMAGE of the caller to the build that the service runs.
+prepare_scratch_container() { # SERVICE
+    local name image build
     name=$(backup_setting "$HERE" "$1" CONTAINER)
     if [ -n "$name" ] && ! exists_here "$name"; then ONLY_JOB=$name install_certificates; fi
     if read -r _ _ image build _ < <(pinned_containers | awk -v name="$name" '$2 == name'); then
         PINNED_IMAGE=$(repository_of "$image"):rancher-gen-$build
     fi
+}
+
+start_copy_of_backup() { # SERVICE ID
+    local told PINNED_IMAGE=''
+    load_secrets
+    prepare_scratch_container "$1"
+    call_backup "the copy of $1" start-copy "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
+}
+
+remove_copies_of_backups() {
+    local service
+    for service in $(services_with_copy); do run bash "$(program_of_copy "$service")" remove-copy "$service"; done
+}
+
+stage_backup() { # SERVICE CHOICE
+    local told PINNED_IMAGE=''
+    prepare
+    prepare_scratch_container "$1"
     prepare_choice "$1" "$2"
     call_backup "the scratch copy of $1" stage "$1" "$2" </dev/null || die "$told"$'\n'"The data of $1 was not changed"
     record_choice "$1" "$2"
@@ -7697,6 +8091,7 @@ replace_data() { # SERVICE
         paths+=("$(readlink -m "$path")")
     done
     begin_restore "$1"
+    if is_staged "$1" undo || [[ $(backup_setting "$HERE" "$1" METHOD) != dump ]]; then expect_former_passwords "$1"; fi
     forget_staged "$1"
     for at in "${!folders[@]}"; do
         path=${paths[at]} aside=${paths[at]}.before-restore-$(date +%Y-%m-%d-%H%M%S)
@@ -7737,24 +8132,6 @@ refuse_unfinished_restores() {
     for service in $(unfinished_restores); do
         is_left "$service" || die "a restore of $service has not finished. Run \`rancher-gen restore\` again, or accept its data as it is with: --leave $service"
         end_restore "$service"
-    done
-}
-
-# The node can have the only copy of the password that the repositories know.
-backups_stay_readable() {
-    local service password
-    if [ -z "${REPLACED_VALUES[*]-}" ]; then return; fi
-    for service in $(services_with last); do
-        [ -e "$HERE/backups/$service" ] || continue
-        password=BACKUP_PASSWORD$(backup_setting "$HERE" "$service" SECRET_SUFFIX)
-        [ -n "${REPLACED_VALUES[$password]-}" ] || continue
-        if [ -n "$(backup_setting "$ETC" "$service" HAS_ARCHIVE 2>/dev/null)" ] && refuses backup-password; then
-            die "the archive of $service cannot get a new $password, and nothing was changed. To begin a new archive, move its folder in the storage away, and add: --accept backup-password"
-        fi
-        if run_with_secrets bash "$HERE/backup.sh" list "$service" >/dev/null 2>&1; then continue; fi
-        refuses backup-password || continue
-        die "the new $password does not open the backups of $service, and nothing was changed. To add it, run on $NODE: $ETC/backup.sh restic $service key add
-To replace the password anyway, add: --accept backup-password"
     done
 }
 
@@ -8972,6 +9349,8 @@ control_users() { # start|stop NAMES
 # Any job can touch the folder, so all timers stop. Running jobs get a minute to end.
 pause_jobs() {
     local name until=$((SECONDS + 60))
+    # So can a container whose start has failed so far, and which no stop would reach.
+    end_repeated_starts
     for name in $INSTALLED_JOBS; do
         unit_is_active "rancher-gen-job@$name.timer" || continue
         add_paused_job "$name"
@@ -9284,7 +9663,7 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/passwords/*/* "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
         goes "$source" "$ETC/${source#"$HERE"/}"
     done
     for name in $SETS; do
@@ -9418,11 +9797,9 @@ plan() {
     plan_removals
     find_planned_units
     if [ -n "${KEEP[*]-}" ] && refuses edited-files; then
-        if has_empty_list; then
-            die "the list of installed files in $STATE is empty: a full disk did that to earlier versions. Run this again with --accept edited-files"
-        fi
         echo "install.sh: these files were edited, or existed before, and nothing was changed:" >&2
         printf '  %s\n' "${KEEP[@]}" >&2 # never empty
+        if has_empty_list; then echo "the list of installed files in $STATE is empty: a full disk did that to earlier versions. So most of them may have no edit" >&2; fi
         die "look at them, then run it again with --accept edited-files to replace them"
     fi
     if dropped "$FIREWALL" && refuses firewall-removal; then
@@ -9660,7 +10037,7 @@ needed() {
     fi
     secrets_are_there
     alert_urls_are_valid
-    backups_stay_readable
+    stored_passwords_can_change
     certificates_are_valid
     lego_is_usable
     files_are_there
@@ -9899,16 +10276,24 @@ follow_sites() { if has_container_names; then change bash "$ETC/iptables/traffic
 # A container that waits for a job still uses the names of the earlier version.
 prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash "$ETC/iptables/traffic.sh" prune; fi; }
 
+# The new rules are loaded before the containers are replaced, so they block what only the old ones still try.
+# A container that goes on trying is recorded again.
+forget_former_connections() {
+    local former=$KEPT_FOLDER/iptables/traffic.list
+    if ! has_container_names || [ ! -e "$former" ] || cmp -s "$former" "$ETC/iptables/traffic.list"; then return; fi
+    change bash "$ETC/iptables/traffic.sh" forget "$former"
+}
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and reboot, or remove that key from the topology"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or remove that key from the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
         lines+=$'\n'"  $(describe_undeclared 'has tried to reach' "$service" "$entry" "$destination")"
-    done < <(undeclared_connections "$HERE" | head -n "$MOST_UNDECLARED_LINES")
+    done < <(undeclared_connections "$HERE")
     if [ -n "$lines" ] && refuses undeclared-traffic; then
         die "nothing was changed, because \`container-firewall: enforce\` would block connections that containers have tried:$lines"$'\n'"To block them: --accept undeclared-traffic"
     fi
@@ -10356,7 +10741,17 @@ control() { # ACTION UNIT: ends when systemd has done it
     unit_failed "$2"
 }
 
+# Ends the units that repeat a failed start of containers.
+end_repeated_starts() {
+    local path
+    for path in "$UNITS"/rancher-gen-retry@*.service; do
+        if [ -e "$path" ] && unit_is_active "${path##*/}"; then run systemctl stop "${path##*/}"; fi
+    done
+}
+
 unit_failed() { # UNIT
+    # The person who reads this error decides what runs next, which can be the containers from before a take-over.
+    end_repeated_starts
     explain_unit "$1"
     advise
 }
@@ -10766,6 +11161,7 @@ install_job() { # JOB
     put_staged ${own[@]+"${own[@]}"}
     # The services of the record still run.
     if [ -n "$has_record" ]; then renew_record; fi
+    record_earlier_secrets
     install_job_secrets "$1"
     create_folders
     give_volumes "$1"
@@ -10865,6 +11261,293 @@ await_servers() { # JOB
         await_dump "$1" "${name%_[0-9]*}" </dev/null
         waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
     done < <(job_server_list)
+}
+
+# --- the password and the login of the backups -----------------------------------------------------------------------
+# Owns the check of new values, and the two halves of a change of the password. In between, both values open the storage.
+# A STORE is `backups` for the repository of restic, or `archive`.
+
+# Prints the services that have backups here, before and after this installation.
+services_with_storage() {
+    local path
+    for path in "$HERE"/backups/*/backup.conf; do
+        path=${path#"$HERE"/}
+        if [ -e "$ETC/$path" ]; then path=${path%/*} && echo "${path#*/}"; fi
+    done
+}
+
+stores_of() { # SERVICE
+    echo backups
+    if [[ -n $(backup_setting "$ETC" "$1" HAS_ARCHIVE) && -n $(backup_setting "$HERE" "$1" HAS_ARCHIVE) ]]; then echo archive; fi
+}
+
+# Prints those of the secrets that get a new value, with the suffix of the service.
+replaced_secrets_of() { # SERVICE SECRETS
+    local name suffix
+    if [ -z "${REPLACED_VALUES[*]-}" ]; then return; fi
+    suffix=$(backup_setting "$HERE" "$1" SECRET_SUFFIX)
+    for name in "${@:2}"; do
+        if [ -n "${REPLACED_VALUES[$name$suffix]-}" ]; then echo "$name$suffix"; fi
+    done
+}
+
+# Both programs take the wanted password from their variables, and read the others.
+call_store() { # check|add|retire SERVICE STORE [the REPLACED password]
+    local seconds=0 command=(bash "$HERE/backup.sh" password "$2")
+    if [ "$1" = check ]; then seconds=$SEARCH_SECONDS; fi
+    if [ "$3" = archive ]; then find_member_program "$2" && command=(sh "$MEMBER_PROGRAM" password); fi
+    known_passwords "backups/$2" "${4-}" | run_with_secrets timeout "$seconds" "${command[@]}" "$1" # never empty
+}
+
+# The node can have the only copy of the values that the storage knows.
+check_backup_secrets() {
+    local service password logins store
+    for service in $(services_with_storage); do
+        password=$(replaced_secrets_of "$service" BACKUP_PASSWORD)
+        logins=$(replaced_secrets_of "$service" BACKUP_SSH_KEY BACKUP_ACCESS_KEY_ID BACKUP_SECRET_ACCESS_KEY)
+        if [ -n "$password" ] || has_former_password "$service"; then report_text former-backup-passwords "$service"; fi
+        if [ -z "$password$logins" ]; then continue; fi
+        if [ -n "$password" ]; then report_text backup-passwords "$service" && check_same_storage "$service" "$password"; fi
+        for store in $(stores_of "$service"); do check_store "$service" "$store" "$password" "${logins//$'\n'/ and }"; done
+    done
+}
+
+# After a rollback, the installed password is the first one again. The user may have kept only the other one, so that stays.
+has_former_password() { # SERVICE
+    local name
+    has_known_passwords "backups/$1" || return
+    name=BACKUP_PASSWORD$(backup_setting "$HERE" "$1" SECRET_SUFFIX)
+    ! is_first_password "backups/$1" "${SECRET_VALUES[$name]-}"
+}
+
+check_same_storage() { # SERVICE, and the name of the new PASSWORD
+    local former
+    former=$(backup_setting "$ETC" "$1" REPOSITORY)
+    if [ "$former" = "$(backup_setting "$HERE" "$1" REPOSITORY)" ]; then return; fi
+    password_problem backup-password "the backups in $former would keep the present $2, which this node then forgets. Change it before the storage"
+}
+
+check_store() { # SERVICE STORE, and the names of the PASSWORD and of the LOGIN if they are new
+    local told subject="the $2 of $1"
+    if ! told=$(call_store check "$1" "$2" "${3:+${REPLACED_VALUES[$3]}}" 2>&1); then
+        told=$(printf %s "${told:-the storage has not answered within $SEARCH_SECONDS s}" | without_secrets | grep -v '^Is there a repository' | head -n 3)
+        if [ -n "$4" ]; then password_problem backup-login "$subject cannot be read with the new $4: $told"; fi
+        if [ -n "$3" ]; then password_problem backup-password "$subject cannot be read, and so cannot get the new $3: $told"; fi
+    elif [ -z "$3" ]; then
+        return
+    elif has_line "$told" 'opens with none'; then
+        password_problem backup-password "neither the present $3 nor the new one opens $subject. Deploy the value that does first"
+    elif has_line "$told" 'opens with another' && ! is_survey; then
+        password_problem backup-password "the new $3 does not open $subject. Only \`rancher-gen deploy\` changes it there"
+    elif has_line "$told" 'opens with another' && [[ ${SECRET_VALUES[$3]} == *[$'\r\n']* ]]; then
+        password_problem backup-password "the new $3 has a line break, so restic cannot add it to $subject"
+    fi
+    if [ -n "$3" ] && is_survey && { has_line "$told" 'is shared' || { [ "$2" = backups ] && is_other_machine; }; }; then
+        password_problem shared-backups "another cluster, such as a clone or its original, can be using $subject with the present $3. Give one of them another \`to\` under \`backups\` first"
+    fi
+}
+
+# Fails if the user has accepted an error, and a later deployment can still make the change.
+change_stores() { # add|retire SERVICE
+    local store told code=0
+    for store in $(stores_of "$2"); do
+        if waiting_for "the $store of $2, and any backup that is running" '' change_quietly call_store "$1" "$2" "$store"; then continue; fi
+        told="the password of the $store of $2 cannot be changed: $(printf %s "$told" | without_secrets)"
+        if refuses backup-password; then die "$told"; fi
+        say "  note: $told"
+        if [[ $told != *'no known password opens'* ]]; then code=1; fi
+    done
+    report changed true
+    return "$code"
+}
+
+add_backup_passwords() {
+    local service password
+    for service in $(services_with_storage); do
+        password=$(replaced_secrets_of "$service" BACKUP_PASSWORD)
+        if [ -z "$password" ]; then continue; fi
+        record_earlier_secrets
+        record_passwords "backups/$service" "${REPLACED_VALUES[$password]}" "${SECRET_VALUES[$password]}"
+        change_stores add "$service"
+    done
+    return 0
+}
+
+retire_backup_passwords() {
+    local service
+    for service in $(services_with_storage); do
+        has_former_password "$service" || continue
+        if change_stores retire "$service"; then forget_passwords "backups/$service"; fi
+    done
+}
+
+# --- the passwords that a container reads only at its first start ----------------------------------------------------
+# Owns their change in the running server, with the scripts of its product. An ACCOUNT is CONTAINER/VARIABLE.
+
+# The seconds in which a replica has to learn a new password from its primary.
+PASSWORD_PATIENCE=30
+
+database_accounts() {
+    local path
+    for path in "$HERE"/passwords/*/*.template; do
+        if [ -e "$path" ]; then path=${path#"$HERE"/passwords/} && echo "${path%.template}"; fi
+    done
+}
+
+server_runs() { ! docker_is_stopped && engine_answers && container_runs "$1"; } # CONTAINER
+
+has_password_scripts() { [ -e "$HERE/passwords/${1%/*}/login" ]; } # ACCOUNT
+
+wanted_password() { insert_secrets <"$HERE/passwords/$1.template" && printf %s "$FILLED"; } # ACCOUNT
+
+# shellcheck disable=SC2016 # the shell of the container expands it
+password_of_container() { # ACCOUNT
+    run_in_container 30 "${1%/*}" sh -c 'printenv "$0" || cat "$(printenv "$0_FILE")"' "${1#*/}" 2>/dev/null </dev/null
+}
+
+gets_other_password() { # ACCOUNT
+    local name present template=passwords/$1.template
+    for name in "${!REPLACED_VALUES[@]}"; do
+        if grep -qF "{{ secret $name " "$HERE/$template"; then return 0; fi
+    done
+    # Only the container tells of an edited secrets.env, or of a password that the topology file had.
+    if has_password_scripts "$1" && server_runs "${1%/*}" && present=$(password_of_container "$1"); then
+        [ "$present" != "$(wanted_password "$1")" ]
+    else
+        [ -e "$ETC/$template" ] && ! cmp -s "$HERE/$template" "$ETC/$template"
+    fi
+}
+
+# A server without data takes the new password at its start.
+keeps_password() { # CONTAINER
+    local service folder
+    while IFS=$TAB read -r service folder; do
+        if [ "$service" != "$(service_of "$1")" ]; then continue; fi
+        if server_runs "$1"; then return 0; fi
+        if [ "$folder" != "$ANONYMOUS" ] && has_contents "$folder"; then return 0; fi
+    done < <(used_data)
+    return 1
+}
+
+password_is_due() { # ACCOUNT
+    has_known_passwords "containers/$1" || { has_used_data && gets_other_password "$1" && keeps_password "${1%/*}"; }
+}
+
+run_password_script() { # login|change ACCOUNT PASSWORD [NEW-PASSWORD]
+    local container=${2%/*} address=127.0.0.1
+    # A server can trust its loopback address. That allows a change without the present password, and proves no login.
+    if [ "$1" = login ]; then address=$(address_of_container "$container"); fi
+    PASSWORD=$3 NEW_PASSWORD=${4-} run_in_container 60 -e PASSWORD -e NEW_PASSWORD -e "VARIABLE=${2#*/}" -e "ADDRESS=${address:-${ADDRESSES%% *}}" \
+        "$container" sh -ec "$(<"$HERE/passwords/$container/$1")" </dev/null
+}
+
+# Sets `told` of the caller to the reason of a failure.
+logs_in() { told=$(run_password_script login "$1" "$2" 2>&1); } # ACCOUNT PASSWORD
+
+# Sets `told` of the caller to the reason of a failure.
+can_change_password() { # ACCOUNT
+    local line
+    told='it does not run. Deploy without the new value first'
+    server_runs "${1%/*}" || return
+    for line in $(known_passwords "containers/$1" "$(wanted_password "$1")" "$(password_of_container "$1")"); do
+        if logs_in "$1" "$(base64 -d <<<"$line")"; then return 0; fi
+    done
+    told="neither its present value nor the new one logs in: $(printf %s "$told" | without_secrets)"
+    return 1
+}
+
+# The server would go on with its password, and refuse the clients.
+check_database_passwords() {
+    local account container told
+    for account in $(database_accounts); do
+        password_is_due "$account" || continue
+        container=${account%/*}
+        if ! has_password_scripts "$account"; then
+            told="its product has no \`passwords\` scripts. Change it in $container yourself first"
+        elif ! can_change_password "$account"; then
+            # A rollback has to start the server first, so its installation makes the change.
+            if has_known_passwords "containers/$account"; then continue; fi
+        elif is_survey || has_known_passwords "containers/$account" || logs_in "$account" "$(wanted_password "$account")"; then
+            report_text database-passwords "$(service_of "$container")"
+            continue
+        else
+            told="only \`rancher-gen deploy\` changes it there"
+        fi
+        password_problem database-password "$container reads ${account#*/} only at its first start, and $told"
+    done
+}
+
+# A server that asks for no password lets the new one log in before it has it, so the change comes first.
+# Sets `told` of the caller to the reason of a failure.
+set_database_password() { # ACCOUNT SECONDS
+    local line wanted password reason='' until=$((SECONDS + $2))
+    wanted=$(wanted_password "$1")
+    while true; do
+        for line in $(known_passwords "containers/$1"); do
+            password=$(base64 -d <<<"$line")
+            if change_quietly run_password_script change "$1" "$password" "$wanted"; then break; fi
+            reason=$told
+        done
+        if logs_in "$1" "$wanted"; then return 0; fi
+        [ "$SECONDS" -lt "$until" ] || break
+        sleep 2
+    done
+    told="${1%/*} does not take the new value of ${1#*/}: $(printf %s "${reason:-$told}" | without_secrets)"
+    return 1
+}
+
+change_database_passwords() {
+    local account told
+    for account in $(database_accounts); do
+        if ! has_password_scripts "$account" || ! password_is_due "$account" || ! can_change_password "$account"; then continue; fi
+        record_earlier_secrets
+        record_passwords "containers/$account" "$(password_of_container "$account")" "$(wanted_password "$account")"
+        set_database_password "$account" "$PASSWORD_PATIENCE" || die "$told"
+        report changed true
+    done
+}
+
+# Restored files have the passwords of their time, so the installation has to change them.
+expect_former_passwords() { # SERVICE
+    local account
+    for account in $(database_accounts); do
+        if [ "$(service_of "${account%/*}")" != "$1" ] || ! has_password_scripts "$account"; then continue; fi
+        record_passwords "containers/$account" "$(wanted_password "$account")"
+    done
+}
+
+# Proves the logins of the installed containers. Sets `told` of the caller to the reason of a failure.
+finish_database_passwords() {
+    local account
+    for account in $(database_accounts); do
+        if ! has_known_passwords "containers/$account" || is_held "${account%/*}"; then continue; fi
+        record_passwords "containers/$account" "$(wanted_password "$account")"
+        waiting_for "the login to ${account%/*}" '' set_database_password "$account" "$PATIENCE" || return
+    done
+}
+
+# --- new values that a database or a storage would not take ----------------------------------------------------------
+# Owns their refusal. It lists all problems at once, so that an option accepts none that the user has not seen.
+
+# The playbook inspects too, and has no step that changes a password. Only a deployment sends a salt.
+is_survey() { [[ $ACTION == inspect && -e $HERE/salt ]]; }
+
+# A deployment checks this with its survey, and its steps prove the changes.
+stored_passwords_can_change() {
+    local problems='' ids=''
+    if [[ -n $HOLDER && $ACTION != inspect ]]; then return; fi
+    check_database_passwords
+    check_backup_secrets
+    if [ -z "$problems" ]; then return; fi
+    # shellcheck disable=SC2086 # several ids
+    find_distinct $ids
+    die "a new secret cannot be used, and nothing was changed:$problems
+To install it in spite of this, add: --accept ${DISTINCT//$'\n'/ --accept }"
+}
+
+# Adds to `problems` and `ids` of the caller.
+password_problem() { # ID TEXT
+    if refuses "$1"; then problems+=$'\n'"  $2" ids+=" $1"; else say "  note: $2"; fi
 }
 
 # --- the phases of an installation ----------------------------------------------------------------------------------
@@ -10982,12 +11665,16 @@ change_services() {
 
 # It ends the run if a service does not become healthy.
 await_services() {
+    local told refused_login=''
     finish_unless_replacing
     forget_stopped_users
     remove_secret_files
+    # Its clients need the password to become healthy. If the server itself fails, its log is the better explanation.
+    finish_database_passwords || refused_login=$told
     restart_broken
     # shellcheck disable=SC2086
     wait_until_healthy $PROCESSES $names
+    if [ -n "$refused_login" ] && refuses database-password; then die "$refused_login"$'\n''To go on in spite of this, add: --accept database-password'; fi
     # The unit that has replaced the last container can need a moment to end.
     mark_finished
 }
@@ -10998,6 +11685,7 @@ settle_healthy_version() {
     end_stand_ins
     follow_sites
     prune_names
+    forget_former_connections
     remove_old_assets
     finish_kubernetes
     record_identities
@@ -11143,7 +11831,10 @@ new_place_aside() { # SERVICE
     echo "${data%/*}/set-aside/$(date +%Y-%m-%d-%H%M%S)"
 }
 
+check_room_of_member() { call_member "$1" "the disk of $1" check-room; } # SERVICE
+
 renew_member() { # SERVICE
+    check_room_of_member "$1"
     control_member stop "$1"
     call_member "$1" "the data of $1" set-aside "$(new_place_aside "$1")"
     control_member start "$1"
@@ -11430,15 +12121,23 @@ lego_is_usable() {
 # `lego dnshelp` also lists the providers that a build lacks, and a started provider contacts its API. So this reads the
 # names of the functions in the program. Every build has `exec`: a file without it is a wrapper, and cannot be judged.
 lego_has_provider() {
-    local provider program package
+    local provider program evidence
     if [ -z "$NEW_ACME" ] || ! program=$(command -v lego); then return 0; fi
-    provider=$(sed -n 's/^DNS_PROVIDER=//p' "${NEW_ACME%.sh}.conf")
-    provider=${provider//\'/}
-    package=${provider//-/}
+    provider=$(dns_provider_of "$NEW_ACME")
     if [ -z "$provider" ] || ! grep -qaF 'providers/dns/exec.' "$program"; then return 0; fi
+    # Some providers have a second code. Source: providers/dns/zz_gen_dns_providers.go of lego 4.35.2.
+    case $provider in
     # Older builds know only the API that Hetzner has shut down.
-    if [ "$provider" = hetzner ]; then package=hetzner/internal/hetznerv1; fi
-    grep -qaF "providers/dns/$package.NewDNSProvider" "$program" ||
+    hetzner) evidence=providers/dns/hetzner/internal/hetznerv1.NewDNSProvider ;;
+    # Older builds have the same package, and know it only as rfc2136.
+    dnsupdate) evidence=DNSUPDATE_ ;;
+    domainnameshop) evidence=providers/dns/domeneshop.NewDNSProvider ;;
+    fastdns) evidence=providers/dns/edgedns.NewDNSProvider ;;
+    linodev4) evidence=providers/dns/linode.NewDNSProvider ;;
+    webnamesru) evidence=providers/dns/webnames.NewDNSProvider ;;
+    *) evidence=providers/dns/${provider//-/}.NewDNSProvider ;;
+    esac
+    grep -qaF "$evidence" "$program" ||
         die "$program cannot use the DNS provider $provider. Put the newest lego 4 from github.com/go-acme/lego/releases into /usr/local/bin, or change \`provider\` under \`acme\`"
 }
 
@@ -12163,9 +12862,11 @@ backup_action() { # ACTION OPERANDS
     list/2) load_secrets && list_backups "$2" ;;
     search/2) load_secrets && search_backups "$2" ;;
     stage/3) stage_backup "$2" "$3" ;;
+    copy/3) start_copy_of_backup "$2" "$3" ;;
     aside/2) report_aside "$2" ;;
     spans/2) load_secrets && list_spans "$2" ;;
     locales/2) load_secrets && check_locales "$2" ;;
+    room/2) load_secrets && check_room_of_member "$2" ;;
     halt/2) control_member stop "$2" ;;
     renew/2) load_secrets && forget_aside "$2" && renew_member "$2" ;;
     receive/2) call_backup "the file for $2" receive "$2" || die "$told" ;;
@@ -12482,6 +13183,7 @@ restart_all() {
     wait_until_healthy $PROCESSES $STARTED_CONTAINERS
     forget_addresses
     end_stand_ins
+    forget_former_connections
     if [ -z "$HELD" ]; then keep_folder healthy; fi
     find_outdated
     record_restarts
@@ -12617,12 +13319,13 @@ restrict_logins() {
 }
 
 confirm_logins() {
+    local settings
+    # This comes first, so that the timer still ends a change that is of no use.
+    settings=$(sshd_settings) || die "$UNKNOWN_PASSWORDS"
+    if has_unconfirmed_logins && sshd_admits "$settings"; then die "$(describe_passwords '')"; fi
     stop_return_of_passwords
     has_unconfirmed_logins || die "too late: sshd has its earlier settings again"
     write_confirmed_logins
-    if sshd_accepts_passwords; then
-        say "  note: sshd still accepts passwords, because a line before the \`Include\` in $SSHD_CONFIG allows them. Remove it, and reload sshd"
-    fi
 }
 
 revert_logins() {
@@ -13019,6 +13722,21 @@ prepare_one_off() { # CONTAINER|JOB
     say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
 }
 
+# --- install.sh --passwords ------------------------------------------------------------------------------------------
+# Owns the steps of a deployment that bring new secrets to the databases and to the storage. Each can be repeated.
+
+passwords_action() { # WORK
+    if ! live || [ -n "$DRY" ]; then die "--passwords is for the running host, without --root and --dry-run"; fi
+    right_host
+    load_secrets
+    case $1 in
+    change) change_database_passwords ;;
+    add) add_backup_passwords ;;
+    retire) retire_backup_passwords ;;
+    *) usage ;;
+    esac
+}
+
 # --- install.sh --record ---------------------------------------------------------------------------------------------
 # Owns the lines that `rancher-gen deploy` sends.
 
@@ -13044,6 +13762,8 @@ write_records() {
             record_machine
             record_identities
             forget_restores
+            forget_earlier_secrets
+            forget_passwords_of_containers
             # An installation under this lock has kept them, except for those of the jobs that ran after it.
             if [[ ! -e $HERE.installed || -n $INSTALLED_JOBS ]] || ! has_running_builds; then keep_running_builds; fi
             # An installation that has failed leaves none, although its services can recover.
@@ -13310,6 +14030,7 @@ uninstall_all() {
     mapfile -t folders < <(listed_folders)
     progress stop-services
     say "$NODE: units"
+    if live; then remove_copies_of_backups; fi
     retire_processes all
     # Targets first: they stop what they started.
     for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done

@@ -4,6 +4,7 @@
 #
 #   traffic.sh undeclared   print each missing `traffic-to` entry: LAST SEEN, SERVICE, ENTRY and DESTINATION, with tabs
 #   traffic.sh forget       empty the record, for example after you have tried blocked connections by hand
+#   traffic.sh forget LIST  remove only the connections that another traffic.list declares
 #   traffic.sh collect      move the kernel's record to the disk, without the connections that are declared now
 #   traffic.sh add          add the missing names to the containers' /etc/hosts
 #   traffic.sh update       the same, and change the addresses of the others
@@ -13,6 +14,7 @@
 # The rows of traffic.list, with spaces between the fields. PORTS is a protocol's number, a first and a last port.
 #   this NODE
 #   host FILE ADDRESS NAMES           ADDRESS can be CONTAINER@DEFAULT or host-gateway@DEFAULT
+#   services RANGE                    the networks of all services
 #   network RANGE SERVICE
 #   rule SERVICE PORTS DESTINATION    a range, `service:SERVICE`, `node`, `outside` or `internet`
 #   inside RANGE                      no part of `outside`
@@ -35,6 +37,9 @@ KERNEL_RECORD=rancher-gen-undeclared
 KEPT_SECONDS=$((35 * 86400))
 # A crawler or a port scan must not push the one connection of a monthly job out of the record.
 MOST_FOR_ONE_PORT=20 MOST_FOR_ONE_SERVICE=2000
+
+# The guard and an installer can run at the same time.
+lock() { mkdir -p "$HOSTS" && exec 8<"$HOSTS" && flock 8; }
 
 # --- names --------------------------------------------------------------------------------------------------------
 
@@ -91,7 +96,7 @@ write_in_place() { # PATH TEXT
 write_hosts() { # add|update|prune
     local file line code=0
     local -A texts=()
-    mkdir -p "$HOSTS" && exec 8<"$HOSTS" && flock 8 && remember_gateway || return
+    lock && remember_gateway || return
     # Docker creates a folder in place of a missing file.
     find "$HOSTS" -mindepth 1 -type d -empty -delete
     while read -r file line; do texts[$file]+=$line$'\n'; done < <(changed_lines "$1")
@@ -183,6 +188,8 @@ function judge(seen) {
     is_local = address in local_addresses
     is_in_networks = find("network", 2, address)
     neighbour = is_in_networks && !is_local ? row[3] : ""
+    # A service has left that address, so no `traffic-to` can declare it.
+    if (!is_in_networks && !is_local && find("services", 2, address)) return
     if (!(service in services) || seen < now - kept_seconds || is_declared()) return
     print seen, service, address, protocol, port, entry()
 }
@@ -217,25 +224,37 @@ print_undeclared() {
         !seen[$2, $6 == "-" ? destination : $6]++ { print $1, $2, $6, destination }' | sort -t$'\t' -k2,4
 }
 
+write_record() { # LINES
+    local record=$1
+    if [ "$record" = "$(cat "$RECORD" 2>/dev/null)" ]; then return 0; fi
+    mkdir -p "${RECORD%/*}" && printf %s "${record:+$record$'\n'}" >"$RECORD.new" && sync "$RECORD.new" && mv "$RECORD.new" "$RECORD"
+}
+
 # The kernel forgets an entry only when the disk has it. That of a new service waits there until its table is installed.
 collect() {
-    local entries record
+    local entries
     entries=$(kernel_entries | awk "$READ_TABLE"'split($3, parts, "[,:]") != 4 || find("network", 2, parts[4])' "$TABLE" -)
     if [ -z "$entries" ] && [ ! -s "$RECORD" ]; then return 0; fi
-    record=$(judge "$entries" | cut -d' ' -f1-5)
-    if [ "$record" != "$(cat "$RECORD" 2>/dev/null)" ]; then
-        mkdir -p "${RECORD%/*}" && printf %s "${record:+$record$'\n'}" >"$RECORD.new" && sync "$RECORD.new" && mv "$RECORD.new" "$RECORD" || return
-    fi
+    write_record "$(judge "$entries" | cut -d' ' -f1-5)" || return
     if [ -n "$entries" ]; then echo "${entries//add $KERNEL_RECORD/del $KERNEL_RECORD}" | ipset -exist restore; fi
 }
 
-forget() { ipset flush "$KERNEL_RECORD" && rm -f "$RECORD"; }
+forget_all() { ipset flush "$KERNEL_RECORD" && rm -f "$RECORD"; }
+
+forget_declared_in() { # LIST
+    local list=$1 undeclared_there of_other_services
+    collect || return
+    if [ ! -s "$RECORD" ]; then return 0; fi
+    undeclared_there=$(TABLE=$list judge '' | cut -d' ' -f1-5)
+    of_other_services=$(awk "$READ_TABLE"'!($2 in services)' "$list" "$RECORD")
+    write_record "$(printf '%s\n' "$undeclared_there" "$of_other_services" | grep .)"
+}
 
 case ${1-} in
 undeclared) print_undeclared ;;
-forget) forget ;;
-collect) collect ;;
+forget) lock && if [ -n "${2-}" ]; then forget_declared_in "$2"; else forget_all; fi ;;
+collect) lock && collect ;;
 add | update | prune) write_hosts "$1" ;;
 follow) follow_sites ;;
-*) sed -n '5,11s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
+*) sed -n '5,12s/^#   //p' "${BASH_SOURCE[0]}" >&2 && exit 2 ;;
 esac

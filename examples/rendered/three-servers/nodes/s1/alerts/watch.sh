@@ -361,6 +361,9 @@ comes_before() { [[ " ${REPORTERS// /  } " == *" $1 "*" $2 "* ]]; } # REPORTER R
 
 has_ended() { [[ " $ENDED $ENDED_ELSEWHERE " == *" $1 "* ]]; } # ID
 
+# The delay of an archive has lasted a minute when a node reports it, and no deployment excuses it.
+is_urgent() { [[ $1 == *' archive '* ]]; } # KEY
+
 is_confirmed() { [ "${SIGHTINGS[$1]-0}" -ge "$SIGHTINGS_NEEDED" ]; } # KEY
 
 survey() {
@@ -378,7 +381,10 @@ survey() {
 # Succeeds if this round tells whether a problem is present.
 is_observed() { # KEY
     local node=${1%% *} rest=${1#* }
-    if [[ $OWN_CONDITION == starting || -n ${UNDECIDED[$1]-} ]] || ((SILENCE > 0 && SILENCE <= LONGEST_SILENCE)); then return 1; fi
+    if [[ $OWN_CONDITION == starting || -n ${UNDECIDED[$1]-} ]]; then return 1; fi
+    if ((SILENCE > 0 && SILENCE <= LONGEST_SILENCE)) && ! is_urgent "$1"; then return 1; fi
+    # Only a leader reports the archive, so the problem of a former one has not ended while the next one has it.
+    if is_urgent "$1" && [[ -z ${SEEN[$1]-} && " ${!SEEN[*]} " == *" $rest "* ]]; then return 1; fi
     case ${rest%% *}/${CONDITION[$node]-removed} in
     node/* | */removed) ;;
     */silent) return 1 ;;
@@ -394,6 +400,7 @@ is_observed() { # KEY
 observe() { # KEY
     is_observed "$1" || return 0
     if [ -z "${SEEN[$1]-}" ]; then CALM[$1]=$((${CALM[$1]} + 1)) && return; fi
+    if is_urgent "$1" && ! is_confirmed "$1"; then SIGHTINGS[$1]=$((SIGHTINGS_NEEDED - 1)); fi
     SIGHTINGS[$1]=$((${SIGHTINGS[$1]} + 1)) CALM[$1]=0 TEXT[$1]=${SEEN[$1]}
     if [ "${SIGHTINGS[$1]}" = "$SIGHTINGS_NEEDED" ]; then SINCE[$1]=$(date -u '+%F %R'); fi
 }

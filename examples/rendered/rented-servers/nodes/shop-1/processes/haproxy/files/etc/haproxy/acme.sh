@@ -283,14 +283,45 @@ call_lego() { # SECONDS NAME OPTIONS
 # With a web root, lego needs no port.
 prove_by_http() { call_lego 180 "$1" --http --http.webroot "$WORK"; } # NAME
 
-prove_by_dns() { # NAME
-    local address log options=(--dns "$DNS_PROVIDER")
+call_provider() { # SECONDS NAME
+    local address log target options=(--dns "$DNS_PROVIDER")
     for address in $RESOLVERS; do options+=(--dns.resolvers "$address"); done
+    log=$(call_lego "$@" "${options[@]}" 2>&1) && return
+    log=$(without_secrets "$log")
+    # A wrong login also fails the removal of the record, which would repeat the error.
+    grep -v 'acme: cleaning up failed' <<<"$log"
+    target=$(sed -n 's/.*Found CNAME entry for .*: "\(.*\)\."$/\1/p' <<<"$log" | tail -n1)
+    if [ -n "$target" ]; then echo "(lego has followed a CNAME record to $target. LEGO_DISABLE_CNAME_SUPPORT: \"true\" under \`environment\` prevents that)"; fi
+    return 1
+}
+
+# It asks for a name that nobody has. After a question for `_acme-challenge`, the resolver would keep the wildcard's answer for lego.
+has_wildcard_cname() { # NAME
+    local unused=rancher-gen-$RANDOM.${1#_.}
+    bash -c "$LOOK_UP" "$unused" | awk -v unused="$unused" '{ sub(/\.$/, "", $NF) }
+        $2 == "STREAM" && NF == 3 && $3 != unused || $2 !~ /^(STREAM|DGRAM|RAW)$/ && NF > 2 { found = 1 } END { exit !found }'
+}
+
+prove_without_cname() { # NAME
+    local DNS_SETTINGS=("${DNS_SETTINGS[@]}" LEGO_DISABLE_CNAME_SUPPORT=true LEGO_EXPERIMENTAL_CNAME_SUPPORT=false)
+    call_provider "$DNS_ORDER_SECONDS" "$1"
+}
+
+# A wildcard CNAME record also answers for `_acme-challenge`, and lego would take it for a delegation. A TXT record of that name
+# overrides it. The zone can have a real delegation too, so that is the second attempt.
+prove_by_dns() { # NAME
+    local name=$1 direct_log log end=$((SECONDS + DNS_ORDER_SECONDS))
     # shellcheck source=/dev/null
     . "$SECRETS" 2>/dev/null || { echo "$SECRETS cannot be read: run \`rancher-gen deploy\`" && return 1; }
-    log=$(call_lego "$DNS_ORDER_SECONDS" "$1" "${options[@]}" 2>&1) && return
-    # A wrong login also fails the removal of the record, which would repeat the error.
-    without_secrets "$log" | grep -v 'acme: cleaning up failed'
+    if [[ ${DNS_SETTINGS[*]} == *LEGO_DISABLE_CNAME_SUPPORT=* ]] || ! has_wildcard_cname "$name"; then
+        call_provider "$DNS_ORDER_SECONDS" "$name"
+        return
+    fi
+    direct_log=$(prove_without_cname "$name") && return
+    if [ "$SECONDS" -ge "$end" ]; then echo "$direct_log" && return 1; fi
+    log=$(call_provider "$((end - SECONDS))" "$name") && return
+    echo "in its own zone: $(last_error <<<"$direct_log" | tail -c250)."
+    echo "Behind its CNAME record: $(last_error <<<"$log" | tail -c300)"
     return 1
 }
 

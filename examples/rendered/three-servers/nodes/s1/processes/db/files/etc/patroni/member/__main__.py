@@ -10,6 +10,7 @@ Patroni, PostgreSQL, systemd and install.sh call the other actions.
 import json
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import archive
@@ -19,8 +20,10 @@ import fence
 import lead
 import locales
 import monitor
+import password
 import recovery
 import report
+import room
 from node import PLAIN_VARIABLES, SERVICE, MemberError, become_postgres, log, read_record
 from repository import open_repository
 
@@ -33,6 +36,9 @@ def list_spans() -> None:
     own = archive.own_names(read_record(archive.RECORD))
     with open_repository() as repository:
         for span in archive.all_spans(repository, repository.archives()):
+            # A restore first sends the rest of the log.
+            if span.is_open:
+                span.end = time.time()
             print(json.dumps({**span.as_json(), "is-own": span.archive in own}))
 
 
@@ -80,22 +86,26 @@ def perform(words: list[str]) -> None:
             archive.forget_vanished()
         case ["check"]:
             recovery.check()
+        case ["password", "check" | "add" | "retire" as action]:
+            password.perform(action)
         case ["spans"]:
             list_spans()
         case ["close-archive"]:
             close_archive()
-        case ["stage", name, time]:
-            recovery.stage(name, parse_time(time))
+        case ["stage", name, target]:
+            recovery.stage(name, parse_time(target))
         case ["stage-folder", path]:
             recovery.stage_folder(Path(path))
         case ["exchange", path]:
             recovery.exchange(Path(path))
+        case ["check-room"]:
+            room.expect_for_copy_of_leader()
         case ["set-aside", path]:
             recovery.set_aside(Path(path))
-        case ["start-copy", name, time]:
-            recovery.start_copy(name, parse_time(time))
+        case ["start-copy", name, target]:
+            recovery.start_copy(name, parse_time(target))
         case ["remove-copy"]:
-            recovery.remove(recovery.COPY)
+            room.remove(room.COPY)
         case ["dump", database]:
             dumps.dump(database)
         case ["convert"]:

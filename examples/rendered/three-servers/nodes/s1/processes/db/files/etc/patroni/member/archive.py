@@ -5,7 +5,9 @@ An archive has one history. So a restore or an accepted loss begins a new one, a
 
 import contextlib
 import fcntl
+import functools
 import os
+import re
 import secrets
 import signal
 import subprocess
@@ -20,15 +22,20 @@ from positions import Member
 from repository import ARCHIVE, Repository, open_repository
 
 # This copy of the key `archive` works without etcd. It has the `name`, the `former` archives, the `spans`, the labels of
-# the base `backups`, and the time at which some have `vanished`. The leader of `timeline` has found these spans.
-# `is-closed` is set when etcd has lost the key.
+# the base `backups`, and the time at which some have `vanished`. `is-closed` is set when etcd has lost the key.
 RECORD = DATA / "rancher-gen.archive"
 STATUS = DATA / "pg_wal/archive_status"
 
-# It has the `last` segment that is dropped, and the time `since` which log is missing.
+# It has an empty file ARCHIVE.SEGMENT for each segment that the storage has confirmed, until the monitor has counted it.
+RECEIPTS = MARKS / "receipts"
+# PostgreSQL has got rid of a segment that has no receipt.
+MAY_HAVE_GAP = MARKS / "may-have-gap"
+# It has the `last` segment that is dropped.
 DROPPED = MARKS / "dropped"
 # These exist from the first failure until the next success.
 PUSH_FAILS, EXAMINATION_FAILS = MARKS / "push-fails", MARKS / "examination-fails"
+# It exists until the next base backup succeeds.
+ENDS_IDLE_CONNECTIONS = MARKS / "ends-idle-connections"
 
 # It has the `timeline` and the `lsn` from which this member has led after a boot, until they are compared with the storage.
 MAY_HAVE_FORKED = MARKS / "may-have-forked"
@@ -43,6 +50,18 @@ FULL_BACKUP_DAYS = 7
 SECONDS_OF_A_DAY = 86400
 # pgBackRest has another file under this name, so the storage has another history.
 DUPLICATE = 45
+# The errors of libssh2 for a connection that the server has closed: of sending, of a disconnect, and of receiving.
+CLOSED_CONNECTION = re.compile(r"libssh2 err\w* \[-(7|13|43)\]")
+# The text of an alert must not quote pgBackRest.
+IDLE_CONNECTIONS = (
+    f"the storage has closed a connection during a base backup of {SERVICE}, as an SFTP server does that limits idle connections. "
+    "Without base backups no log expires, so the storage fills up. Set ClientAliveInterval 0 there, or use a bucket"
+)
+
+# The commit does not wait for a replica.
+COMMIT = ("set synchronous_commit = local", "select pg_current_xact_id()")
+# If another switch has come first, the result is the start of the next segment.
+SWITCH = "select pg_walfile_name(pg_switch_wal() - 1)"
 
 
 def waiting_files() -> list[str]:
@@ -57,13 +76,24 @@ def first_unarchived(leader: Member) -> str:
     return min(waiting_segments(), default=spans.segment_name(leader.timeline, leader.lsn // spans.SEGMENT_BYTES))
 
 
-def waiting_since() -> float | None:
-    """Returns the time at which the oldest waiting segment was complete."""
-    times = []
-    for name in waiting_segments():
-        with contextlib.suppress(FileNotFoundError):
-            times.append((STATUS / f"{name}.ready").stat().st_mtime)
-    return min(times, default=None)
+def is_sent(name: str) -> bool:
+    """True if PostgreSQL no longer keeps this file for the archive. Only a receipt shows that the storage has it."""
+    return not (STATUS / f"{name}.ready").exists()
+
+
+def receipts(archive: str) -> set[str]:
+    return {path.suffix[1:] for path in RECEIPTS.glob(f"{archive}.*")}
+
+
+def remove_receipts(up_to: str) -> None:
+    for path in RECEIPTS.glob("*"):
+        if path.suffix[1:] <= up_to:
+            path.unlink()
+
+
+def end_of_open_span(record: Json | None) -> str | None:
+    """Returns its last segment at the last examination."""
+    return next((span.get("last") for span in record["spans"] if span["is-open"]), None) if record else None
 
 
 def open_record() -> Json | None:
@@ -106,7 +136,7 @@ def is_dropped(name: str) -> bool:
     waiting = waiting_segments()
     if len(waiting) < 2 or len(waiting) * spans.SEGMENT_BYTES <= min(MOST_WAITING_BYTES, free_bytes()):
         return False
-    write_record(DROPPED, {"last": waiting_files()[-1], "since": dropped["since"] if dropped else waiting_since() or time.time()})
+    write_record(DROPPED, {"last": waiting_files()[-1]})
     log(f"{len(waiting)} segments cannot be archived in time, and are dropped. A new base backup follows when the storage works")
     return True
 
@@ -149,6 +179,9 @@ def send(repository: Repository, archive: str, path: str) -> None:
                     if process.returncode != 0:
                         raise MemberError(f"{path} cannot be archived")
                     PUSH_FAILS.unlink(missing_ok=True)
+                    if spans.SEGMENT.fullmatch(Path(path).name):
+                        RECEIPTS.mkdir(exist_ok=True)
+                        (RECEIPTS / f"{archive}.{Path(path).name}").touch()
                     return
                 if is_dropped(Path(path).name):
                     return
@@ -161,21 +194,23 @@ def send(repository: Repository, archive: str, path: str) -> None:
 
 def commit() -> str:
     """Writes a transaction into the log, and returns its id."""
-    return sql("set synchronous_commit = local", "select pg_current_xact_id()")[0]
+    return sql(*COMMIT)[0]
 
 
 def flush() -> None:
     """Returns when the archive has all writes so far, and a later transaction at which a recovery can stop."""
-    commit()
-    last = sql("select pg_walfile_name(pg_switch_wal())")[0]
-    wait_for("the archive", 90, lambda: (STATUS / f"{last}.done").exists() or not (DATA / "pg_wal" / last).exists())
+    _, last = sql(*COMMIT, SWITCH)
+    # A backlog of any length may drain, as long as it moves.
+    for name in waiting_segments():
+        if name <= last:
+            wait_for("the archive", PUSH_SECONDS, functools.partial(is_sent, name))
 
 
 def needs_examination() -> bool:
     dropped = read_record(DROPPED)
     if dropped and not MAY_HAVE_FORKED.exists():
         return all(name > dropped["last"] for name in waiting_files())
-    return PUSH_FAILS.exists() or MAY_HAVE_FORKED.exists() or open_record() is None
+    return any(mark.exists() for mark in (PUSH_FAILS, EXAMINATION_FAILS, MAY_HAVE_FORKED, MAY_HAVE_GAP)) or open_record() is None
 
 
 def all_spans(repository: Repository, archives: dict[str, list[Json]]) -> list[spans.Span]:
@@ -184,7 +219,7 @@ def all_spans(repository: Repository, archives: dict[str, list[Json]]) -> list[s
     for name, backups in archives.items():
         is_written = own is not None and own.leads and record is not None and record["name"] == name
         unarchived = spans.start_of_backlog(waiting_segments(), own.lsn) if own and is_written else None
-        found += spans.find(repository, name, backups, unarchived, time.time())
+        found += spans.find(repository, name, backups, unarchived)
     return sorted(found, key=lambda span: span.start)
 
 
@@ -210,7 +245,18 @@ def back_up(repository: Repository, archive: str, backups: list[Json]) -> None:
     # The margin keeps a daily schedule from slipping by a day.
     oldest = time.time() - days * SECONDS_OF_A_DAY + 3600
     has_recent_full = any(backup["type"] == "full" and backup["timestamp"]["start"] > oldest for backup in backups)
-    repository.call("backup", f"--stanza={archive}", f"--type={'diff' if has_recent_full else 'full'}", seconds=None)
+    # The first connection of pgBackRest is idle while a second one copies. It saves the manifest at most after each hundredth.
+    options = [f"--stanza={archive}", f"--type={'diff' if has_recent_full else 'full'}", "--manifest-save-threshold=1MiB"]
+    try:
+        repository.call("backup", *options, seconds=None)
+    except MemberError as error:
+        if not CLOSED_CONNECTION.search(str(error)):
+            raise
+        # A storage that is down fails here too.
+        repository.files("")
+        ENDS_IDLE_CONNECTIONS.touch()
+        raise MemberError(f"{error}\n{IDLE_CONNECTIONS}") from error
+    ENDS_IDLE_CONNECTIONS.unlink(missing_ok=True)
     log(f"a base backup of {SERVICE} is in its archive {archive}")
 
 
@@ -226,7 +272,7 @@ def expire_former(repository: Repository, record: Json, found: list[spans.Span])
 
 
 def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
-    keys, timeline = store.Keys(), positions.ask().timeline
+    keys = store.Keys()
     remember(keys)
     record, archives = keys.record("archive"), repository.archives()
     vanished = None
@@ -258,6 +304,9 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
         return all_spans(repository, {known: archives[known] for known in own_names(record) if known in archives})
 
     found = own_spans()
+    # A base backup can take hours, or fail. Meanwhile, `status` must not name times that are gone.
+    record["spans"] = [span.as_json() for span in found]
+    save(record)
     age_of_failure = age_of(WAS_IN_VAIN)
     may_repeat = age_of_failure is None or age_of_failure > REPETITION_SECONDS
     if is_scheduled or (may_repeat and not any(span.is_open for span in found)):
@@ -272,7 +321,6 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
     record["former"] = [former for former in record["former"] if former in archives]
     record["backups"] = {backup["label"]: backup["timestamp"]["stop"] for backup in archives[name]}
     record["spans"] = [span.as_json() for span in found]
-    record["timeline"] = timeline
     save(record)
 
 
@@ -291,10 +339,14 @@ def examine(is_scheduled: bool) -> None:
         try:
             with open_repository() as repository:
                 bring_up_to_date(repository, is_scheduled)
-        except MemberError:
+        except MemberError as error:
             if not EXAMINATION_FAILS.exists():
                 EXAMINATION_FAILS.touch()
+            # A bucket gives no reason for a signature with another region.
+            if "region" in ARCHIVE and re.search(r"failed with (301|400) ", str(error)):
+                raise MemberError(f"{error}\nIf the bucket is not in {ARCHIVE['region']}, name its `region` under `backups`") from error
             raise
         EXAMINATION_FAILS.unlink(missing_ok=True)
+        MAY_HAVE_GAP.unlink(missing_ok=True)
         if dropped and dropped == read_record(DROPPED) and all(name > dropped["last"] for name in waiting_files()):
             DROPPED.unlink()

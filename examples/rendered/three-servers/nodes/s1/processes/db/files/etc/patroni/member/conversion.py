@@ -41,7 +41,12 @@ revoke all on database "restoring-1" from public;
 
 
 def ending(database: str) -> str:
+    """`reassign owned` locks all its objects in one transaction, so the numerous kinds change their owner one by one first."""
     return f"""reset role;
+select format('alter %s %s owner to %I', type, identity, '{OWNERS[database]}') from pg_shdepend, pg_identify_object(classid, objid, 0)
+where deptype = 'o' and refobjid = '{LOADER}'::regrole and dbid = (select oid from pg_database where datname = current_database())
+and type in ('table', 'view', 'materialized view', 'foreign table', 'sequence', 'function', 'procedure', 'large object')
+order by type = 'sequence' \\gexec
 reassign owned by {LOADER} to "{OWNERS[database]}";
 drop owned by {LOADER};
 set client_min_messages = error; analyze;

@@ -127,8 +127,8 @@ def before_promotion() -> None:
     age_of_choice = age_of(IS_CHOSEN)
     if age_of_choice is not None and age_of_choice < CHOICE_SECONDS:
         # The archive keeps the writes that are given up, and this member begins a new one.
-        store.delete("archive")
-        store.delete("confirmed")
+        for key in ("archive", "archived", "confirmed"):
+            store.delete(key)
         keys = store.Keys()
     else:
         keys = store.Keys()

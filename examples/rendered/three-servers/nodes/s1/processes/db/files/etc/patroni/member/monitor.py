@@ -11,9 +11,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 import archive
+import delay
 import disk
 import fence
 import positions
+import room
 import slots
 import store
 from node import MARKS, NAME, SETTINGS, Json, MemberError, log, sql, write_record
@@ -144,16 +146,11 @@ class Archivist:
     def __init__(self, recorder: Recorder) -> None:
         self.recorder = recorder
         self.examined_timeline: int | None = None
-        self.switched_timeline: int | None = None
 
     def round(self) -> None:
         timeline = self.recorder.archived_timeline
         if timeline is None or (timeline == self.examined_timeline and not archive.needs_examination()):
             return
-        # A promotion restarts `archive_timeout`, although the open segment still has the last writes of the former leader.
-        if timeline != self.switched_timeline:
-            sql("select pg_switch_wal()")
-            self.switched_timeline = timeline
         self.examined_timeline = None
         # Another process can run with a lower priority, and has its own memory.
         if subprocess.run([sys.executable, "-B", Path(__file__).parent, "examine"], check=False).returncode == 0:
@@ -191,6 +188,8 @@ def run_forever() -> None:
         tasks.append((3600, store.follow_new_address))
     if SETTINGS["archive"]:
         tasks.append((ROUND_SECONDS, Archivist(recorder).round))
+        tasks.append((ROUND_SECONDS, delay.Timekeeper().round))
+        tasks.append((0.2, room.protect_reserve))
     # A hung disk could not bring back a page that the kernel has dropped. 1 is MCL_CURRENT of mlockall(2).
     with contextlib.suppress(OSError):
         ctypes.CDLL(None).mlockall(1)

@@ -5,22 +5,27 @@ A restore, a copy beside the database and the weekly check build the same copy. 
 
 import contextlib
 import os
-import shutil
 import time
 from datetime import UTC, datetime
 from pathlib import Path
 
 import archive
 import positions
+import room
 import spans
 import standalone
 import store
-from node import COMMAND, DATA, MEBIBYTE, NAME, PORT, PROGRAMS, SERVICE, SETTINGS, MemberError, free_bytes, log, read_record, run, sql, time_in_words, write_record
-from repository import open_repository
+from node import COMMAND, DATA, NAME, PORT, PROGRAMS, SERVICE, SETTINGS, MemberError, log, read_record, run, sql, time_in_words, write_record
+from repository import ARCHIVE, Repository, open_repository
+from room import CHECKED, COPY, STAGED
 
-# Each has the folder `data`, and the socket of its server. One level less would look like the data of a member.
-STAGED, COPY, CHECKED = (DATA.parent / name for name in ("staged", "copy", "checked"))
-RESERVE_BYTES = 512 * MEBIBYTE
+MOST_PROCESSES = 4
+
+# PostgreSQL takes each exit code up to 125 for the end of the archive. pgBackRest means that only by 1.
+RESTORE_COMMAND = (
+    "for pause in 1 2 4 8 15 30 0; do pgbackrest --stanza={archive} --pg1-path={data} archive-get %f %p; "
+    "code=$?; [ $code -le 1 ] && exit $code; sleep $pause; done; exit 126"
+)
 
 # A copy archives nothing, and starts no work of its own that could reach another system.
 ISOLATION = {
@@ -37,25 +42,13 @@ ISOLATION = {
 }
 
 
-def control(folder: Path, *words: str, variables: dict[str, str] | None = None) -> None:
-    run([PROGRAMS / "pg_ctl", *words, "--silent", "--timeout=86400", f"--pgdata={folder / 'data'}"], variables)
-
-
-def is_running(folder: Path) -> bool:
-    try:
-        control(folder, "status")
-    except MemberError:
-        return False
-    return True
-
-
 def start(folder: Path, variables: dict[str, str] | None = None, **settings: str) -> None:
     """Returns when the server accepts connections."""
     places = {"unix_socket_directories": folder, "ident_file": folder / "data/pg_ident.conf"}
     options = standalone.prepare_options(folder / "pg_hba.conf", {**ISOLATION, **places, **settings})
     with contextlib.suppress(MemberError):
-        control(folder, "start", f"--log={folder / 'log'}", options, variables=variables)
-    while is_running(folder):
+        standalone.control(folder, "start", f"--log={folder / 'log'}", options, variables=variables)
+    while standalone.is_running(folder):
         with contextlib.suppress(MemberError):
             sql("select", host=str(folder))
             return
@@ -64,18 +57,10 @@ def start(folder: Path, variables: dict[str, str] | None = None, **settings: str
     raise MemberError("\n    ".join([f"the copy of {SERVICE} has stopped:", *last_lines]))
 
 
-def remove(folder: Path) -> None:
-    if is_running(folder):
-        control(folder, "stop", "--mode=immediate")
-    shutil.rmtree(folder, ignore_errors=True)
-
-
 def prepare(folder: Path, size: int) -> None:
     folder.parent.mkdir(exist_ok=True)
-    remove(folder)
-    if free_bytes() < size + RESERVE_BYTES:
-        needed = (size + RESERVE_BYTES) // MEBIBYTE
-        raise MemberError(f"a copy of {SERVICE} needs {needed} MiB in {folder.parent}, which has {free_bytes() // MEBIBYTE} MiB free")
+    room.remove(folder)
+    room.expect(size)
     folder.mkdir(mode=0o700)
 
 
@@ -86,10 +71,35 @@ def is_written_here(name: str) -> bool:
 
 def choose_span(found: list[spans.Span], target: float | None) -> spans.Span:
     for span in reversed(found):
-        if target is None or span.start <= target < span.end:
+        if target is None or span.start <= target <= span.end:
             return span
     reach = "; ".join(f"{time_in_words(span.start)} to {time_in_words(span.end)}" for span in found)
     raise MemberError(f"the archive cannot return to that time. It has: {reach or 'no base backup with its log'}")
+
+
+def count_files(folder: Path) -> int:
+    return sum(len(files) for _, _, files in os.walk(folder))
+
+
+def unpack(repository: Repository, folder: Path, options: list[str]) -> None:
+    """Goes on with new connections for as long as those bring more files.
+
+    A connection to an SFTP server can open about 1,000 files, and pgBackRest before 2.60 closes none that it restores.
+    """
+    processes = min(MOST_PROCESSES, os.cpu_count() or 1)
+    # A retry of pgBackRest uses the exhausted connection again.
+    retries = 0 if "user" in ARCHIVE else 2
+    words = ["restore", *options, f"--pg1-path={folder / 'data'}", f"--process-max={processes}", f"--job-retry={retries}"]
+    restored = 0
+    while True:
+        try:
+            repository.call(*words, *(["--delta"] if restored else []), seconds=None)
+            return
+        except MemberError:
+            room.expect_no_eviction(folder)
+            earlier, restored = restored, count_files(folder)
+            if restored <= earlier:
+                raise
 
 
 def recover(folder: Path, name: str, target: float | None) -> None:
@@ -97,54 +107,55 @@ def recover(folder: Path, name: str, target: float | None) -> None:
     if is_written_here(name):
         archive.flush()
     with open_repository() as repository:
-        span = choose_span(spans.find(repository, name, repository.archives().get(name, []), None, 0), target)
+        span = choose_span(spans.find(repository, name, repository.archives().get(name, []), None), target)
         backup = [backup for backup in span.backups if target is None or spans.usable_from(backup) <= target][-1]
         prepare(folder, backup["info"]["size"])
-        options = [f"--stanza={name}", f"--pg1-path={folder / 'data'}", f"--set={backup['label']}", f"--target-timeline={span.timeline}"]
-        if target is not None:
+        options = [f"--stanza={name}", f"--set={backup['label']}", f"--target-timeline={span.timeline}"]
+        # PostgreSQL reaches a time only at a later transaction.
+        stops_early = False
+        if target is not None and target < span.last_commit:
+            stops_early = True
             options += ["--type=time", f"--target={datetime.fromtimestamp(target, UTC):%F %T.%f}+00", "--target-action=promote"]
-        repository.call("restore", *options, seconds=None)
-        start(folder, repository.variables)
-    # Without a target, PostgreSQL takes a storage that fails for the end of the archive.
-    replayed = sql("select extract(epoch from pg_last_xact_replay_timestamp())", host=str(folder))[0]
-    if target is None and span.end > spans.usable_from(backup) and float(replayed or 0) < span.end - 0.001:
+        unpack(repository, folder, options)
+        start(folder, repository.variables, restore_command=RESTORE_COMMAND.format(archive=name, data=folder / "data"))
+    if stops_early:
+        return
+    replayed = float(sql("select extract(epoch from pg_last_xact_replay_timestamp())", host=str(folder))[0] or 0)
+    if span.last_commit > spans.usable_from(backup) and replayed < span.last_commit - 0.001:
         raise MemberError(f"the recovery has ended before {time_in_words(span.end)}. Check the storage, and try again")
+    if target is not None and replayed > target + 0.001:
+        raise MemberError("the archive has got later writes during the recovery. Try again")
 
 
 def finish(folder: Path) -> None:
     """Stops the copy, and removes the settings of its recovery."""
-    control(folder, "stop", "--mode=fast")
+    standalone.control(folder, "stop", "--mode=fast")
     path = folder / "data/postgresql.auto.conf"
     path.write_text(path.read_text(encoding="utf-8").partition("# Recovery settings generated by pgBackRest")[0], encoding="utf-8")
 
 
 def stage(name: str, target: float | None) -> None:
-    try:
+    with room.building(STAGED):
         recover(STAGED, name, target)
         finish(STAGED)
-    except BaseException:
-        remove(STAGED)
-        raise
 
 
 def stage_folder(path: Path) -> None:
     """The folder stays as it is, so that an interrupted undo can start again."""
     if not path.is_dir():
         raise MemberError(f"{path} had the earlier data of {SERVICE}, and is gone")
-    prepare(STAGED, int(run(["du", "--summarize", "--bytes", path]).split()[0]))
-    run(["cp", "--archive", "--reflink=auto", path, STAGED / "data"])
+    with room.building(STAGED):
+        prepare(STAGED, int(run(["du", "--summarize", "--bytes", path]).split()[0]))
+        run(["cp", "--archive", "--reflink=auto", path, STAGED / "data"])
     os.sync()
 
 
 def start_copy(name: str, target: float | None) -> None:
-    try:
+    with room.building(COPY):
         recover(COPY, name, target)
         finish(COPY)
         # This server gets no secret of the storage.
         start(COPY, default_transaction_read_only="on")
-    except BaseException:
-        remove(COPY)
-        raise
     database = next(iter(SETTINGS["databases"]), "postgres")
     log(f"note: to read the copy, run there: runuser -u postgres -- psql -h {COPY} -p {PORT} {database}")
     log(f"note: to remove it, run there: {COMMAND} remove-copy")
@@ -166,11 +177,10 @@ def check() -> None:
     time.sleep(1)
     target = time.time()
     after = archive.commit()
-    try:
+    with room.building(CHECKED):
         recover(CHECKED, record["name"], target)
         is_right = has_committed(CHECKED, before) and not has_committed(CHECKED, after)
-    finally:
-        remove(CHECKED)
+    room.remove(CHECKED)
     if not is_right:
         raise MemberError(f"a copy of {SERVICE} at {time_in_words(target)} has other transactions than it should")
     log(f"the archive of {SERVICE} was restored to {time_in_words(target)} in a scratch copy, which ends with the right transaction")
@@ -205,4 +215,4 @@ def exchange(aside: Path) -> None:
     store.put("initialize", system)
     staged.rename(DATA)
     os.sync()
-    remove(STAGED)
+    room.remove(STAGED)

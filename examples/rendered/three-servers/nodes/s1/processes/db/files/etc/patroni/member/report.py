@@ -13,13 +13,14 @@ import json
 import time
 
 import archive
+import delay
 import disk
 import fence
 import monitor
 import positions
-import recovery
+import room
 import store
-from node import COMMAND, DATA, NAME, SERVICE, SETTINGS, Json, MemberError, age_of, free_bytes, read_record, run, sql, time_in_words
+from node import COMMAND, DATA, NAME, SERVICE, SETTINGS, Json, MemberError, age_of, free_bytes, run, sql, time_in_words
 from positions import Member
 from repository import ARCHIVE
 
@@ -71,7 +72,7 @@ def report_stalled(own: Member | None, leader: str) -> bool:
     if leader not in SETTINGS["members"] or positions.try_to_ask(leader) is None:
         return False
     size = int(run(["du", "--summarize", "--bytes", "--exclude=pg_wal", DATA]).split()[0])
-    if free_bytes() < size + recovery.RESERVE_BYTES:
+    if free_bytes() < size + room.RESERVE_BYTES:
         line("problem", "member", f"{SERVICE} cannot follow its leader, and the disk has no room for a new copy beside {DATA}")
         return False
     line("problem", "member", f"{SERVICE} cannot follow its leader, as after a long absence or a reset to a snapshot")
@@ -90,27 +91,44 @@ def report_predecessor(own: Member, keys: store.Keys, recorded: Json | None) -> 
         line("predecessor", before["leader"])
 
 
-def report_archive(own: Member) -> list[Json]:
-    """Returns the spans. The last one ends with the first write that the storage lacks."""
-    record, dropped, waiting = archive.open_record(), read_record(archive.DROPPED), archive.waiting_since()
+def report_delay(seconds: int, has_open_span: bool) -> None:
     fails = any(is_older(age_of(mark), FAILING_SECONDS) for mark in (archive.PUSH_FAILS, archive.EXAMINATION_FAILS))
-    if fails or (waiting is not None and time.time() - waiting > FAILING_SECONDS):
-        consequence = "Its waiting log was dropped, so the archive has a gap" if dropped else "Its log waits on this node"
-        line("problem", "archive", f"the storage does not take the archive of {SERVICE}. {consequence}")
+    problems = []
+    if seconds > delay.MOST_SECONDS:
+        problems.append(f"the archive of {SERVICE} lacks the writes of the last {seconds} s")
+    if archive.ENDS_IDLE_CONNECTIONS.exists():
+        problems.append(archive.IDLE_CONNECTIONS)
+    elif fails:
+        consequence = "Its waiting log was dropped, so the archive has a gap" if archive.DROPPED.exists() else "Its log waits on this node"
+        problems += [f"the storage does not take the archive of {SERVICE}", consequence]
+    elif problems and not has_open_span:
+        problems.append("It needs a base backup, which starts by itself")
+    elif problems and archive.waiting_segments():
+        problems.append("Its log waits on this node")
+    if problems:
+        line("problem", "archive", ". ".join([problems[0], *(text[0].upper() + text[1:] for text in problems[1:])]))
+    # In the other cases, a base backup would only compete with the upload.
+    if fails or archive.ENDS_IDLE_CONNECTIONS.exists():
         line("operator-advice", "archive", "To see why, and to make a base backup", f"run backup-{SERVICE}", "repairs")
+
+
+def report_archive(keys: store.Keys) -> Json:
+    """Returns the spans with the times that the storage has confirmed, and the seconds of writes that it can lack."""
+    record, progress = keys.record("archive"), keys.record("archived")
+    seconds = max(0, int(time.time() - progress["complete-until"])) if progress else None
+    report_delay(seconds or 0, archive.end_of_open_span(record) is not None)
     if record is None:
-        return []
+        return {}
     if record["vanished"] and time.time() - record["vanished"] < VANISHED_SECONDS:
         line("problem", "vanished-archive", f"base backups of {SERVICE} have vanished from the storage before {time_in_words(record['vanished'])}")
-    missing_since = dropped["since"] if dropped else waiting
-    # A failover can leave a gap, which only the new leader's examination finds.
-    is_examined = record.get("timeline") == own.timeline
     for span in record["spans"]:
-        if span["is-open"]:
-            # That segment has the writes of up to one timeout before it was complete.
-            end = time.time() if missing_since is None else missing_since - ARCHIVE["timeout"]
-            span.update({"end": max(span["start"], int(end)), "is-open": is_examined and not dropped and not fails})
-    return list(record["spans"])
+        if not span["is-open"]:
+            continue
+        span["is-open"] = False
+        if progress and seconds is not None and progress["archive"] == record["name"]:
+            span["end"] = max(span["end"], progress["end"])
+            span["is-open"] = progress["end"] > 0 and seconds <= delay.MOST_SECONDS
+    return {"spans": record["spans"], "archive-delay": seconds}
 
 
 def print_all() -> None:
@@ -148,7 +166,7 @@ def print_all() -> None:
     if own and own.leads and keys:
         report_predecessor(own, keys, recorded)
         if ARCHIVE:
-            state["spans"] = report_archive(own)
-    if recovery.COPY.exists():
-        line("problem", "database-copy", f"a copy of {SERVICE} takes room in {recovery.COPY}. To remove it, run on {NAME}: {COMMAND} remove-copy")
+            state.update(report_archive(keys))
+    if room.COPY.exists():
+        line("problem", "database-copy", f"a copy of {SERVICE} takes room in {room.COPY}. To remove it, run on {NAME}: {COMMAND} remove-copy")
     line("state", json.dumps(state))

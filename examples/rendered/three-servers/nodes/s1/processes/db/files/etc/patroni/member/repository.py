@@ -23,6 +23,8 @@ SFTP_HOME = MARKS / "sftp-home"
 # This is the order of libssh2, so that ssh records the key that pgBackRest asks for.
 HOST_KEY_ALGORITHMS = "ecdsa-sha2-nistp256,ecdsa-sha2-nistp384,ecdsa-sha2-nistp521,ssh-ed25519,rsa-sha2-512,rsa-sha2-256"
 ANSWER_SECONDS = 300
+# The exit code of `repo-get --ignore-missing`. Errors begin at 25.
+IGNORED_MISSING_FILE = 1
 
 
 def secret(file: str) -> str:
@@ -30,24 +32,34 @@ def secret(file: str) -> str:
     return os.environ.get(ARCHIVE["secrets"][file]) or (SECRETS / file).read_text(encoding="utf-8")
 
 
-def sftp_home(key_file: str, known_host: Path) -> str:
+def sftp_account() -> str:
+    return f"{ARCHIVE['user']}@{ARCHIVE['host']}"
+
+
+def known_host() -> Path:
+    return Path(f"/var/lib/pgbackrest/known-host-{ARCHIVE['host']}-{ARCHIVE['port']}")
+
+
+def run_sftp(key_file: str, line: str) -> str:
     """The first login also trusts the host key that it sees."""
-    account = f"{ARCHIVE['user']}@{ARCHIVE['host']}"
-    if SFTP_HOME.exists() and known_host.exists():
-        known_account, _, home = SFTP_HOME.read_text(encoding="utf-8").partition("\n")
-        if known_account == account and home:
-            return home
     options = ["BatchMode=yes", "IdentitiesOnly=yes", "ConnectTimeout=10", "LogLevel=ERROR", f"HostKeyAlgorithms={HOST_KEY_ALGORITHMS}"]
-    options += ["StrictHostKeyChecking=accept-new", "HashKnownHosts=no", "GlobalKnownHostsFile=/dev/null", f"UserKnownHostsFile={known_host}"]
-    command = ["sftp", "-b", "-", "-i", key_file, "-P", str(ARCHIVE["port"]), *(f"-o{option}" for option in options), account]
-    home = run(command, seconds=20, text="pwd\n").rpartition("Remote working directory: ")[2].strip()
-    SFTP_HOME.write_text(f"{account}\n{home}", encoding="utf-8")
+    options += ["StrictHostKeyChecking=accept-new", "HashKnownHosts=no", "GlobalKnownHostsFile=/dev/null", f"UserKnownHostsFile={known_host()}"]
+    command = ["sftp", "-b", "-", "-i", key_file, "-P", str(ARCHIVE["port"]), *(f"-o{option}" for option in options), sftp_account()]
+    return run(command, seconds=20, text=f"{line}\n")
+
+
+def sftp_home(key_file: str) -> str:
+    if SFTP_HOME.exists() and known_host().exists():
+        known_account, _, home = SFTP_HOME.read_text(encoding="utf-8").partition("\n")
+        if known_account == sftp_account() and home:
+            return home
+    home = run_sftp(key_file, "pwd").rpartition("Remote working directory: ")[2].strip()
+    SFTP_HOME.write_text(f"{sftp_account()}\n{home}", encoding="utf-8")
     return home
 
 
 def sftp_options(key_file: str) -> Json:
-    known_host = Path(f"/var/lib/pgbackrest/known-host-{ARCHIVE['host']}-{ARCHIVE['port']}")
-    path = os.path.normpath(os.path.join(sftp_home(key_file, known_host), ARCHIVE["path"]))
+    path = os.path.normpath(os.path.join(sftp_home(key_file), ARCHIVE["path"]))
     return {
         "repo1-type": "sftp",
         "repo1-path": path,
@@ -56,7 +68,7 @@ def sftp_options(key_file: str) -> Json:
         "repo1-sftp-host-user": ARCHIVE["user"],
         "repo1-sftp-private-key-file": key_file,
         "repo1-sftp-host-key-hash-type": "sha256",
-        "repo1-sftp-known-host": known_host,
+        "repo1-sftp-known-host": known_host(),
     }
 
 
@@ -76,6 +88,7 @@ def s3_options() -> Json:
 
 class Repository:
     def __init__(self, storage: Json) -> None:
+        self.storage = storage
         options = {
             **storage,
             "config": "/dev/null",
@@ -105,16 +118,23 @@ class Repository:
     def call(self, *words: str, seconds: float | None = ANSWER_SECONDS) -> str:
         return run(["pgbackrest", *words], self.variables, seconds)
 
+    def stanzas(self) -> list[Json]:
+        # `info` prints its errors as a status, and takes a storage that it cannot list for an empty one.
+        self.files("")
+        # The status for a wrong password quotes the bytes that it has decrypted, with their control characters.
+        return list(json.loads(self.call("info", "--output=json"), strict=False))
+
     def archives(self) -> dict[str, list[Json]]:
         """Returns the base backups of each archive that this major version can read, the oldest first."""
         archives = {}
-        # `info` prints its errors as a status, and takes a storage that it cannot list for an empty one.
-        self.files("")
-        for stanza in json.loads(self.call("info", "--output=json")):
+        for stanza in self.stanzas():
             status = stanza["repo"][0]["status"]
             if re.search(r"CryptoError|FormatError", status["message"]):
                 password = ARCHIVE["secrets"]["password"]
-                raise MemberError(f"{password} does not open the archive {stanza['name']}. Move its folder away, or use the earlier value")
+                raise MemberError(
+                    f"{password} does not open the archive {stanza['name']}. Finish the deployment that changes it, "
+                    "or move that archive's folders away"
+                )
             if status["code"] == 99:
                 raise MemberError(status["message"])
             if any(database["version"] == str(SETTINGS["major"]) for database in stanza["db"]):
@@ -122,25 +142,34 @@ class Repository:
         return archives
 
     def files(self, folder: str) -> dict[str, str]:
-        """Returns the paths by the names of their files."""
+        """Returns the paths by the names of their files. A long list takes any time, and `io-timeout` ends a hung one."""
         words = ["--recurse", folder] if folder else []
-        paths = self.call("repo-ls", *words, seconds=3 * ANSWER_SECONDS).splitlines()
+        paths = self.call("repo-ls", *words, seconds=None).splitlines()
         # In a versioned bucket, SeaweedFS takes a folder for a file. The list of the newest versions is right.
         if paths == ["."] and "bucket" in ARCHIVE:
             tomorrow = time.strftime("%F %T+00", time.gmtime(time.time() + 86400))
-            paths = self.call("repo-ls", *words, "--repo=1", f"--repo-target-time={tomorrow}", seconds=3 * ANSWER_SECONDS).splitlines()
+            paths = self.call("repo-ls", *words, "--repo=1", f"--repo-target-time={tomorrow}", seconds=None).splitlines()
         return {path.rpartition("/")[2]: f"{folder}/{path}" for path in paths}
 
     def read(self, path: str, most_bytes: int) -> bytes:
         """Unlike `archive-get`, this needs no data of the same database on this node."""
-        try:
-            command = ["pgbackrest", "repo-get", path]
-            result = subprocess.run(command, env={**PLAIN_VARIABLES, **self.variables}, capture_output=True, timeout=ANSWER_SECONDS, check=False)
-        except subprocess.TimeoutExpired as error:
-            raise MemberError(f"the storage has not sent {path} in time") from error
-        if result.returncode != 0:
-            raise MemberError(result.stderr.decode(errors="replace").strip())
-        return decompress(result.stdout, most_bytes) if path.endswith(".zst") else result.stdout
+        content = get_file(path, self.variables)
+        return decompress(content, most_bytes) if path.endswith(".zst") else content
+
+    def read_encrypted(self, path: str) -> bytes:
+        """Returns nothing for a missing file."""
+        return get_file(path, {name: value for name, value in self.variables.items() if "_CIPHER_" not in name}, "--ignore-missing")
+
+
+def get_file(path: str, variables: dict[str, str], *options: str) -> bytes:
+    try:
+        command = ["pgbackrest", "repo-get", *options, path]
+        result = subprocess.run(command, env={**PLAIN_VARIABLES, **variables}, capture_output=True, timeout=ANSWER_SECONDS, check=False)
+    except subprocess.TimeoutExpired as error:
+        raise MemberError(f"the storage has not sent {path} in time") from error
+    if result.returncode not in (0, IGNORED_MISSING_FILE):
+        raise MemberError(result.stderr.decode(errors="replace").strip())
+    return result.stdout
 
 
 def decompress(packed: bytes, most_bytes: int) -> bytes:

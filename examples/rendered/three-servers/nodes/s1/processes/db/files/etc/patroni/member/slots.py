@@ -5,7 +5,7 @@ import re
 
 import store
 from node import DATA, MEMBERS, free_bytes, sql
-from recovery import RESERVE_BYTES
+from room import RESERVE_BYTES
 from spans import SEGMENT, SEGMENT_BYTES, number_of
 
 LOG = DATA / "pg_wal"

@@ -14,8 +14,6 @@ from repository import Repository
 
 SEGMENT_BYTES = 16 * MEBIBYTE
 SEGMENT = re.compile("[0-9A-F]{24}")
-# The search for the last commit ends after so many segments.
-MOST_SEARCHED = 64
 
 
 @dataclass
@@ -29,13 +27,14 @@ class Span:
     end: float = 0
     # True if the running database still adds to it.
     is_open: bool = False
+    last_commit: float = 0
 
     @property
     def start(self) -> float:
         return usable_from(self.backups[0])
 
     def as_json(self) -> Json:
-        return {"archive": self.archive, "start": int(self.start), "end": int(self.end), "is-open": self.is_open}
+        return {"archive": self.archive, "start": int(self.start), "end": int(self.end), "is-open": self.is_open, "last": self.segments[-1]}
 
 
 def usable_from(backup: Json) -> float:
@@ -51,10 +50,20 @@ def number_of(segment: str) -> int:
     return int(segment[8:16], 16) << 8 | int(segment[16:24], 16)
 
 
+def timeline_of(file: str) -> int:
+    return int(file[:8], 16)
+
+
+def name_on_path(number: int, timeline: int, forks: dict[int, int]) -> str:
+    """`forks` has the ends of the earlier timelines. The segment in which one ends is complete only on the next one."""
+    earlier = [known for known, lsn in forks.items() if number < lsn // SEGMENT_BYTES]
+    return segment_name(min(earlier, default=timeline), number)
+
+
 def goes_beyond(files: Collection[str], timeline: int, lsn: int) -> bool:
     """True if an archive has a later timeline, or the end of the segment in which a member has stopped."""
     end = segment_name(timeline, lsn // SEGMENT_BYTES)
-    return any(file[:24] >= end for file in files if is_segment(file)) or any(int(file[:8], 16) > timeline for file in files if file.endswith(".history"))
+    return any(file[:24] >= end for file in files if is_segment(file)) or any(timeline_of(file) > timeline for file in files if file.endswith(".history"))
 
 
 def start_of_backlog(waiting: Collection[str], lsn: int) -> int:
@@ -75,23 +84,17 @@ def is_segment(file: str) -> bool:
 
 
 def connect(archive: str, backups: list[Json], stored: set[str], timeline: int, forks: dict[int, int]) -> list[Span]:
-    """Follows the log from each base backup along the newest timeline. `forks` has the ends of the earlier ones."""
-
-    # The segment in which a timeline ends is complete only on the next one.
-    def name_on_path(number: int) -> str:
-        earlier = [known for known, lsn in forks.items() if number < lsn // SEGMENT_BYTES]
-        return segment_name(min(earlier, default=timeline), number)
-
+    """Follows the log from each base backup along the newest timeline."""
     spans: list[Span] = []
     for backup in backups:
         first, last = backup["archive"]["start"], backup["archive"]["stop"]
-        if name_on_path(number_of(last)) != last:
+        if name_on_path(number_of(last), timeline, forks) != last:
             continue
         if spans and number_of(last) <= number_of(spans[-1].segments[-1]):
             spans[-1].backups.append(backup)
             continue
         segments: list[str] = []
-        while (name := name_on_path(number_of(first) + len(segments))) in stored:
+        while (name := name_on_path(number_of(first) + len(segments), timeline, forks)) in stored:
             segments.append(name)
         if last in segments:
             spans.append(Span(archive, timeline, [backup], segments))
@@ -100,7 +103,7 @@ def connect(archive: str, backups: list[Json], stored: set[str], timeline: int, 
 
 def last_commit(repository: Repository, span: Span, paths: dict[str, str]) -> float:
     """Recovery to a time has to find a later transaction. The time of a file says nothing about that."""
-    for segment in reversed(span.segments[-MOST_SEARCHED:]):
+    for segment in reversed(span.segments):
         with tempfile.TemporaryDirectory() as folder:
             path = Path(folder, segment)
             path.write_bytes(repository.read(paths[segment], SEGMENT_BYTES))
@@ -113,17 +116,18 @@ def last_commit(repository: Repository, span: Span, paths: dict[str, str]) -> fl
     return 0
 
 
-def find(repository: Repository, archive: str, backups: list[Json], unarchived: int | None, now: float) -> list[Span]:
+def find(repository: Repository, archive: str, backups: list[Json], unarchived: int | None) -> list[Span]:
     """Returns the spans of an archive, the oldest first. `unarchived` is the next segment of a leader that adds to it."""
     if not backups:
         return []
     files = repository.files(f"archive/{archive}")
     segments = {file[:24]: path for file, path in files.items() if is_segment(file)}
-    histories = {int(file[:8], 16): path for file, path in files.items() if file.endswith(".history")}
-    timeline = max([*histories, *(int(backup["archive"]["stop"][:8], 16) for backup in backups)])
+    histories = {timeline_of(file): path for file, path in files.items() if file.endswith(".history")}
+    timeline = max([*histories, *(timeline_of(backup["archive"]["stop"]) for backup in backups)])
     history = repository.read(histories[timeline], SEGMENT_BYTES).decode(errors="replace") if timeline in histories else ""
     spans = connect(archive, backups, set(segments), timeline, parse_history(history.splitlines()))
     for span in spans:
         span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= unarchived
-        span.end = max(usable_from(span.backups[-1]), now if span.is_open else last_commit(repository, span, segments))
+        span.last_commit = last_commit(repository, span, segments)
+        span.end = max(usable_from(span.backups[-1]), span.last_commit)
     return spans

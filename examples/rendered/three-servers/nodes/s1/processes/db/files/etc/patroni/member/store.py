@@ -1,6 +1,6 @@
 """The keys of the database in etcd. Rendered by rancher-gen.
 
-Patroni writes `leader`, `sync` and `config`. This program adds `confirmed`, `archive`, `yielded` and `working-disk`.
+Patroni writes `leader`, `sync` and `config`. This program adds `confirmed`, `archive`, `archived`, `yielded` and `working-disk`.
 They share one prefix, so `patronictl remove` removes them all.
 """
 

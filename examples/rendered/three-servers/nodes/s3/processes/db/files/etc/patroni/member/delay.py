@@ -1,0 +1,1 @@
+../../../../../../../s1/processes/db/files/etc/patroni/member/delay.py
