@@ -38,10 +38,12 @@ restrict_logins() {
 }
 
 confirm_logins() {
-    local settings
     # This comes first, so that the timer still ends a change that is of no use.
-    settings=$(sshd_settings) || die "$UNKNOWN_PASSWORDS"
-    if has_unconfirmed_logins && sshd_admits "$settings"; then die "$(describe_passwords '')"; fi
+    sshd_accepts_passwords
+    case $? in
+    0) if has_unconfirmed_logins; then die "$(describe_passwords '')"; fi ;;
+    2) die "$UNKNOWN_PASSWORDS" ;;
+    esac
     stop_return_of_passwords
     has_unconfirmed_logins || die "too late: sshd has its earlier settings again"
     write_confirmed_logins

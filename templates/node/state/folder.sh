@@ -5,6 +5,7 @@
 KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # The watcher's own node.conf lacks it.
 installed_engine() { sed -n 's/^ENGINE=//p' "$KEPT_FOLDER/node.conf" 2>/dev/null; }

@@ -130,8 +130,8 @@ fn a_late_archive_is_an_alert_at_once_also_across_a_deployment_and_a_failover() 
     check(
         3,
         &[(
-            "fails 2 db archive; pass 1; heals 2; fails 3 db archive; pass 5; heals 3; pass 3",
-            "1 n-1 +n-2:db; 2 n-1 +n-3:db; 9 n-1 -n-2:db -n-3:db;",
+            "fails 2 db archive; pass 1; heals 2; fails 3 db archive; pass 5; heals 3; pass 4",
+            "2 n-1 +n-2:db; 3 n-1 +n-3:db; 10 n-1 -n-2:db -n-3:db;",
         )],
     );
 }

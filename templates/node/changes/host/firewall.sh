@@ -51,7 +51,7 @@ prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash
 # The new rules are loaded before the containers are replaced, so they block what only the old ones still try.
 # A container that goes on trying is recorded again.
 forget_former_connections() {
-    local former=$KEPT_FOLDER/iptables/traffic.list
+    local former=$KEPT_TRAFFIC_LIST
     if ! has_container_names || [ ! -e "$former" ] || cmp -s "$former" "$ETC/iptables/traffic.list"; then return; fi
     change bash "$ETC/iptables/traffic.sh" forget "$former"
 }
