@@ -161,20 +161,28 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.on(leader);
             shop.cluster.machines[BUILDER].set_frozen(false);
         }
-        Disaster::TwoFailovers => {
-            // etcd would not outlast two dead servers.
-            shop.cluster.run(leader, "systemctl stop patroni");
-            let question = "select 1 from pg_stat_replication where sync_state in ('sync', 'quorum')";
-            shop.cluster.wait_for(synchronous, &format!("{PSQL} \"{question}\" | grep 1"));
-            shop.await_order(leader);
-            shop.cluster.off(synchronous);
-            shop.cluster.run(leader, "systemctl start --no-block patroni");
-            eventually("a leader", || leads(&shop.cluster, third) || leads(&shop.cluster, leader));
-            shop.cluster.on(synchronous);
-        }
+        Disaster::TwoFailovers => fail_over_twice(shop, [leader, synchronous, third]),
         Disaster::Killed(process) => kill(shop, leader, process),
         Disaster::NewSecret(name) => rotate(shop, leader, name, &format!("new {}$\"", random.u32(..))),
     }
+}
+
+fn fail_over_twice(shop: &mut Shop, [first, second, third]: [&String; 3]) {
+    // etcd would not outlast two dead servers.
+    shop.cluster.run(first, "systemctl stop patroni");
+    // PostgreSQL shows a synchronous replica before Patroni lets it take over.
+    shop.cluster
+        .wait_for(second, &format!("patronictl -c /etc/patroni/config.yml list | grep ' {third} .*Sync'"));
+    shop.await_order(first);
+    shop.cluster.off(second);
+    shop.cluster.run(first, "systemctl start --no-block patroni");
+    // The record of the confirmed writes can still name only the dead server as their holder.
+    let is_waiting = format!("journalctl -u patroni --since=-20s | grep 'does not lead: it needs {second}'");
+    eventually("a leader, or its reason to wait", || {
+        leads(&shop.cluster, third)
+            || shop.cluster.machines[third].command(&is_waiting).output().unwrap().status.success()
+    });
+    shop.cluster.on(second);
 }
 
 const PSQL: &str = "runuser -u postgres -- psql -p 15432 -Atc";
