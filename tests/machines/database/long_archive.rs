@@ -34,7 +34,7 @@ fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
     assert_says(&servers.deploy(), "the change of archive_mode needs a restart");
     let time = delete_after_a_failover(&mut servers);
     let (cluster, leader) = (&servers.cluster, servers.leader());
-    assert_eq!(cluster.run(STORAGE, "grep -rl orders backups | wc -l"), "0");
+    assert_eq!(cluster.run(STORAGE, "cd /root/backups && grep -rl orders . | wc -l"), "0");
 
     assert_says(
         &cluster.ends_with(0, &format!("restore db --yes --beside --at {time}")),

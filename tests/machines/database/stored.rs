@@ -36,7 +36,7 @@ fn record(sample: &Path) {
     let segment = servers
         .cluster
         .run("s1", "runuser -u postgres -- psql -p 15432 -Atc 'select pg_walfile_name(pg_switch_wal())'");
-    servers.cluster.wait_for(STORAGE, &format!("find backups -name '{segment}-*.zst' | grep -q ."));
+    servers.cluster.wait_for(STORAGE, &format!("find /root/backups -name '{segment}-*.zst' | grep -q ."));
 
     let parts = tempfile::tempdir().unwrap();
     fs::copy(servers.cluster.desk().join("topology.yaml"), parts.path().join("topology.yaml")).unwrap();
@@ -46,7 +46,7 @@ fn record(sample: &Path) {
     let records = "tar -C / -c --exclude='secrets*' --exclude=processes --exclude=jobs --exclude=cache --exclude=mesh \
         --exclude=member-key var/lib/rancher-gen";
     for (machine, command, name) in
-        [("s1", records, "records.tar"), (STORAGE, "tar -c backups", "storage.tar")]
+        [("s1", records, "records.tar"), (STORAGE, "tar -C /root -c backups", "storage.tar")]
     {
         run(servers.cluster.machines[machine]
             .command(command)
@@ -71,7 +71,7 @@ fn stored_records_backups_and_archives_open_whole() {
         assert_contains(&history.parse().unwrap(), &stored("history.txt").parse().unwrap());
         cluster.run("s1", "rm -r /var/lib/rancher-gen");
 
-        unpack(STORAGE, "tar -x", "storage.tar");
+        unpack(STORAGE, "tar -C /root -x", "storage.tar");
         cluster.ends_with(0, &format!("restore db notes --yes --at latest {SECRETS}"));
         assert_eq!(servers.sql("s1", ORDERS), "1,2,3");
         assert_eq!(cluster.run("s1", FILES), stored("files.txt"));
