@@ -120,7 +120,7 @@ fn a_copy_leaves_its_reserve_to_the_database_and_a_storage_that_ends_idle_connec
     let cluster = &servers.cluster;
     servers.sql(
         "s1",
-        "create table orders as select id, repeat(md5(id::text), 30) from generate_series(1, 250000) id",
+        "create table orders as select id, (select string_agg(md5(id || '.' || part), '') from generate_series(1, 30) part) from generate_series(1, 250000) id",
     );
     let time = servers.moment("s1");
     cluster.wait_for("s1", "! ls /var/lib/postgresql/17/*/pg_wal/archive_status | grep ready");
@@ -146,10 +146,13 @@ fn a_copy_leaves_its_reserve_to_the_database_and_a_storage_that_ends_idle_connec
         STORAGE,
         &format!("systemd-run -u brake -p 'ExecStopPost=-pkill -CONT -x sftp-server' sh -c '{brake}'"),
     );
-    assert_says(&cluster.ends_with(1, "run backup-db"), "Set ClientAliveInterval 0 there");
+    assert_says(
+        &cluster.run("s1", "! /etc/patroni/member/run back-up 2>&1"),
+        "Set ClientAliveInterval 0 there",
+    );
     assert_says(&cluster.ends_with(1, "status"), "limits idle connections");
     cluster.run(STORAGE, &format!("systemctl stop brake && rm {limit} && systemctl reload ssh"));
-    cluster.ends_with(0, "run backup-db");
+    cluster.run("s1", "/etc/patroni/member/run back-up");
     assert_eq!(servers.leader(), "s1");
 }
 

@@ -120,8 +120,9 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             shop.cluster.load_snapshot(leader);
             shop.cluster.on_without_majority(leader);
             shop.cluster.on_without_majority(third);
-            shop.cluster
-                .wait_for(leader, "journalctl -u patroni --since=-30s | grep 'does not lead: it needs'");
+            // After a slow boot, the lease has expired, and Patroni refuses before the fence does.
+            let refusals = "-e 'does not lead: it needs' -e 'not the healthiest node'";
+            shop.cluster.wait_for(leader, &format!("journalctl -u patroni --since=-30s | grep {refusals}"));
             let status = shop.cluster.ends_with(1, "status");
             assert_says(&status, &format!("Start db on {synchronous} to keep them"));
             assert_says(&status, "--accept lost-writes");
