@@ -3487,6 +3487,7 @@ has_container_names() { [ -d "$STATE/hosts" ] && [ -e "$ETC/iptables/traffic.sh"
 KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # The watcher's own node.conf lacks it.
 installed_engine() { sed -n 's/^ENGINE=//p' "$KEPT_FOLDER/node.conf" 2>/dev/null; }
@@ -10279,7 +10280,7 @@ prune_names() { if [ -z "$STILL$HELD" ] && has_container_names; then change bash
 # The new rules are loaded before the containers are replaced, so they block what only the old ones still try.
 # A container that goes on trying is recorded again.
 forget_former_connections() {
-    local former=$KEPT_FOLDER/iptables/traffic.list
+    local former=$KEPT_TRAFFIC_LIST
     if ! has_container_names || [ ! -e "$former" ] || cmp -s "$former" "$ETC/iptables/traffic.list"; then return; fi
     change bash "$ETC/iptables/traffic.sh" forget "$former"
 }
@@ -13319,10 +13320,12 @@ restrict_logins() {
 }
 
 confirm_logins() {
-    local settings
     # This comes first, so that the timer still ends a change that is of no use.
-    settings=$(sshd_settings) || die "$UNKNOWN_PASSWORDS"
-    if has_unconfirmed_logins && sshd_admits "$settings"; then die "$(describe_passwords '')"; fi
+    sshd_accepts_passwords
+    case $? in
+    0) if has_unconfirmed_logins; then die "$(describe_passwords '')"; fi ;;
+    2) die "$UNKNOWN_PASSWORDS" ;;
+    esac
     stop_return_of_passwords
     has_unconfirmed_logins || die "too late: sshd has its earlier settings again"
     write_confirmed_logins
