@@ -13,8 +13,8 @@ pub struct ProductPasswords {
     /// Runs before each of the other scripts, in the same shell.
     #[serde(default)]
     pub setup: String,
-    /// Succeeds if the server accepts `$PASSWORD`.
+    /// Succeeds if the server accepts `$PASSWORD`: `queue login`.
     pub login: String,
-    /// Gives the account the password `$NEW_PASSWORD`. It can fail on a replica.
+    /// Gives the account the password `$NEW_PASSWORD`: `queue set-password`. It can fail on a replica.
     pub change: String,
 }
