@@ -97,6 +97,7 @@ fn a_start_that_fails_at_boot_is_repeated_for_what_nobody_has_stopped() {
     for stop in [
         "systemctl stop rancher-gen-person",
         &format!("{install} --backup 'stop web'"),
+        "systemctl stop rancher-gen-managed.target",
         "systemctl stop docker",
     ] {
         cluster.run("n-1", "! systemctl start rancher-gen-person");

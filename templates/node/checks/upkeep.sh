@@ -19,8 +19,9 @@ check_upkeep() {
 
 # Without `ssh-keys-only`, passwords are the administrator's choice, unless the whole internet can try them.
 check_passwords() {
-    local settings port place='' users
+    local settings port place='' users ALLOWS_ONLY_KEYS
     command -v sshd >/dev/null || return 0
+    ALLOWS_ONLY_KEYS=$(installed_setting ALLOWS_ONLY_KEYS)
     if ! settings=$(sshd_settings); then
         if [ -n "$ALLOWS_ONLY_KEYS" ]; then report_row problems upkeep passwords "$UNKNOWN_PASSWORDS"; fi
         return

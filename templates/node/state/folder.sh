@@ -7,8 +7,8 @@ KEPT_FOLDER=$STATE/folder
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
 KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
-# The watcher's own node.conf lacks it.
-installed_engine() { sed -n 's/^ENGINE=//p' "$KEPT_FOLDER/node.conf" 2>/dev/null; }
+# `status` and the watcher bring a node.conf that has little more than the node's name.
+installed_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
 
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 

@@ -134,12 +134,9 @@ fn a_copy_leaves_its_reserve_to_the_database_and_a_storage_that_ends_idle_connec
     cluster.leave_room("s1", None);
 
     let limit = "/etc/ssh/sshd_config.d/idle.conf";
-    cluster.run(
-        STORAGE,
-        &format!(
-            "printf 'ClientAliveInterval 1\\nClientAliveCountMax 1\\n' >{limit} && systemctl reload ssh"
-        ),
-    );
+    // If `sftp-server` were a child of sshd, each pause would signal sshd, and restart its interval.
+    let settings = "ClientAliveInterval 1\nClientAliveCountMax 1\nSubsystem sftp timeout 1h /usr/lib/openssh/sftp-server";
+    cluster.run(STORAGE, &format!("echo '{settings}' >{limit} && systemctl reload ssh"));
     // A table of one file keeps the first connection idle, and the slow `sftp-server` makes that last.
     let brake = "while sleep 0.1; do pkill -STOP -x sftp-server; sleep 0.4; pkill -CONT -x sftp-server; done";
     cluster.run(

@@ -48,11 +48,11 @@ fn without_the_edition_passwords_are_named_only_on_a_public_port() {
             ("SSHD='passwordauthentication yes' HOLDER=deployment warnings", ""),
             ("allow -s 198.51.100.0/24 -p tcp --dport 22; SSHD='passwordauthentication yes' warnings", ""),
             (
-                "ALLOWS_ONLY_KEYS=yes SSHD='passwordauthentication yes' warnings",
+                "mkdir -p $KEPT_FOLDER; echo ALLOWS_ONLY_KEYS=yes >$KEPT_FOLDER/node.conf; SSHD='passwordauthentication yes' warnings",
                 "…sshd accepts passwords, because…",
             ),
             (
-                "ALLOWS_ONLY_KEYS=yes SSHD='Passwords yes' warnings",
+                "SSHD='Passwords yes' warnings",
                 "…it is unknown whether sshd accepts passwords…",
             ),
         ],
