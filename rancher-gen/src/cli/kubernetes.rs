@@ -52,14 +52,15 @@ enum Command {
     },
     /// Stop all servers, and bring the cluster back to the state of a snapshot
     Restore {
+        /// Read secrets from this file, as `deploy` does: for new machines, or for the token of an earlier snapshot
+        #[arg(long, value_name = "FILE")]
+        secrets: Vec<PathBuf>,
         #[command(flatten)]
         common: CommonArgs,
         /// The name of a snapshot on a server or in the bucket. If the name is unknown, the command lists the
         /// snapshots on the servers
+        #[arg(help_heading = None)]
         snapshot: String,
-        /// Read secrets from this file, as `deploy` does: for new machines, or for the token of an earlier snapshot
-        #[arg(long, value_name = "FILE")]
-        secrets: Vec<PathBuf>,
     },
     /// Restart one node after another with new certificates
     RotateCertificates {
@@ -71,6 +72,7 @@ enum Command {
         #[command(flatten)]
         common: CommonArgs,
         /// A node of the file
+        #[arg(help_heading = None)]
         node: String,
     },
 }

@@ -17,9 +17,8 @@ only to find the nodes, and is not changed.
 
 A rollback runs no jobs, and keeps the data and the current secrets. Only the
 passwords that a failed deployment has changed in a database or in the backups
-go back, in both places. It refuses
-a version that would move data or start an older database, or whose builds are
-no longer available.
+go back, both there and on the nodes. It refuses a version that would move data
+or start an older database, or whose builds are no longer available.
 
 Exit codes:
   0  the earlier version runs and is healthy, or a dry run found no obstacle

@@ -29,8 +29,8 @@ Exit codes:
   0  all nodes answer, and all services are healthy
   1  a node does not answer, a service is not healthy, a site fails, a firewall,
      data or a version differs from what was deployed, a timer is stopped, a
-     domain lacks a valid certificate, a backup is overdue, the alerts do not
-     work, or the audit found drift
+     domain lacks a valid certificate, a backup is overdue, an archive is late,
+     the alerts do not work, or the audit found drift
   5  the result of the audit is unknown")]
 pub(super) struct Args {
     #[command(flatten)]

@@ -146,15 +146,13 @@ fn the_refusal_names_exactly_the_users_whom_sshd_then_rejects() {
     let refusal = cluster.deploy_fails(&file, "", "could no longer log in");
     assert_says(&refusal, "another user owns /home/writable or can write there");
     cluster.deploy(&file, "--accept password-users");
-    let named = refusal.split_once("On s1,").unwrap().1.split_once("could").unwrap().0;
+    // The first sentence shortens a long list, so the names come from the indented reasons below it.
+    let reasons = refusal.split_once("On s1,").unwrap().1.split_once("Give them a key").unwrap().0;
+    let is_named =
+        |user: &str| reasons.contains(&format!("/home/{user}")) || reasons.contains(&format!("  {user} "));
     for (user, _, is_locked_out) in KINDS_OF_USERS {
-        assert_eq!(
-            (named.contains(user), !has_login(user)),
-            (is_locked_out, is_locked_out),
-            "{user}\n{refusal}"
-        );
+        assert_eq!((is_named(user), !has_login(user)), (is_locked_out, is_locked_out), "{user}\n{refusal}");
     }
-    println!("{refusal}");
     assert!(!cluster.ends_with(0, "status").contains("sshd"));
 }
 

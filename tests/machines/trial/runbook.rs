@@ -71,6 +71,8 @@ fn a_release_a_rollback_a_restore_and_dead_servers() {
     query("create table members as select 'saved' as name");
     follow_line("To make a backup now");
     query("insert into members values ('later')");
+    follow_line("while the service runs on");
+    assert_eq!(members(), "saved+later");
     follow("Restore db");
     assert_eq!(members(), "saved");
 

@@ -46,11 +46,6 @@ Exit codes:
   1  the operation was refused, or a step failed
   3  the file has errors")]
 pub(super) struct Args {
-    #[command(flatten)]
-    common: CommonArgs,
-    /// The services to restore, which need `backup`
-    #[arg(required = true, value_name = "SERVICE", value_delimiter = ',')]
-    services: Vec<String>,
     /// Restore this backup instead of the newest one. Can be repeated for several services. With --at, the
     /// value is the name of an archive
     #[arg(long, value_name = "ID", value_delimiter = ',')]
@@ -88,6 +83,11 @@ pub(super) struct Args {
     /// Start another service even if its data is gone
     #[arg(long, value_name = "SERVICE", value_delimiter = ',', help_heading = super::help::OVERRIDES, hide_short_help = true)]
     leave: Vec<String>,
+    #[command(flatten)]
+    common: CommonArgs,
+    /// The services to restore, which need `backup`
+    #[arg(required = true, value_name = "SERVICE", value_delimiter = ',', help_heading = None)]
+    services: Vec<String>,
 }
 
 pub(super) fn run(args: Args) -> Result<Exit, Failure> {

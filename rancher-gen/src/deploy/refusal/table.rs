@@ -355,7 +355,7 @@ refusals! {
     PasswordUsers {
         id: "password-users",
         cause: "[sshd would accept only keys](../operation/operating-system.md#ssh-passwords), and a user of a node needs a password or a second factor, or has no key that sshd accepts.",
-        acceptance: Acceptance::Planner("users without a key can no longer log in")
+        acceptance: Acceptance::Planner("users who need a password or a second factor can no longer log in")
     },
 }
 

@@ -78,6 +78,7 @@ struct Restore {
     newest: Raw,
     /// The end of an archive still has the mistake that the reader wants to undo.
     at_time: Option<Raw>,
+    beside: Raw,
     undo: Raw,
     back_up: Raw,
     stops_service: bool,
@@ -279,6 +280,7 @@ fn restores(topology: &Topology, lines: &Lines) -> Result<Vec<Restore>, Unquotab
             } else {
                 None
             },
+            beside: lines.of("restore", &[service, "--beside"])?,
             undo: lines.of("restore", &[service, "--undo"])?,
             stops_service: stops_service(backup),
             back_up: lines.of("run", &[&topology[backup.jobs[0]].name])?,
