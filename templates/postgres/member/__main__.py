@@ -36,9 +36,9 @@ def list_spans() -> None:
     own = archive.own_names(read_record(archive.RECORD))
     with open_repository() as repository:
         for span in archive.all_spans(repository, repository.archives()):
-            # A restore first sends the rest of the log.
+            # A restore first commits a transaction, and sends the rest of the log.
             if span.is_open:
-                span.end = time.time()
+                span.last_commit = time.time()
             print(json.dumps({**span.as_json(), "is-own": span.archive in own}))
 
 

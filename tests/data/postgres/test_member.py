@@ -108,6 +108,11 @@ class Spans(unittest.TestCase):
             found = spans.connect("a", made, set(map(segment, stored.split())), 2 if fork else 1, forks)
             self.assertEqual([span.segments for span in found], [list(map(segment, text.split())) for text in expected], stored)
 
+    def test_a_span_ends_before_the_writes_that_follow_a_base_backup_in_its_last_second(self):
+        for stops, last_commit, expected in [([100, 200], 200.4, 200.4), ([100, 200], 150, 200), ([100], 101.2, 101.2), ([100], 0, 101)]:
+            backups = [{"timestamp": {"stop": stop}} for stop in stops]
+            self.assertEqual(spans.Span("a", 1, backups, [], last_commit=last_commit).end, expected, stops)
+
     def test_only_the_segments_just_before_the_open_one_continue_a_span(self):
         # The leader writes the segment 2:9.
         for waiting, expected in [("", 9), ("2:8", 8), ("1:7 2:8", 7), ("1:1 1:2", 9), ("1:1 2:8 2:9", 8)]:

@@ -312,6 +312,9 @@ def bring_up_to_date(repository: Repository, is_scheduled: bool) -> None:
     if is_scheduled or (may_repeat and not any(span.is_open for span in found)):
         back_up(repository, name, archives.get(name, []))
         WAS_IN_VAIN.touch()
+        # The backup is usable from the next full second, so the storage needs the writes until then.
+        time.sleep(1)
+        flush()
         expire_former(repository, record, found)
         archives = repository.archives()
         found = own_spans()

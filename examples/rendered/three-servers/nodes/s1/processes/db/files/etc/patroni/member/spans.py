@@ -24,7 +24,6 @@ class Span:
     timeline: int
     backups: list[Json]
     segments: list[str]
-    end: float = 0
     # True if the running database still adds to it.
     is_open: bool = False
     last_commit: float = 0
@@ -32,6 +31,11 @@ class Span:
     @property
     def start(self) -> float:
         return usable_from(self.backups[0])
+
+    @property
+    def end(self) -> float:
+        # The writes in the rest of a base backup's last second are in a later segment.
+        return max(self.start, float(self.backups[-1]["timestamp"]["stop"]), self.last_commit)
 
     def as_json(self) -> Json:
         return {"archive": self.archive, "start": int(self.start), "end": int(self.end), "is-open": self.is_open, "last": self.segments[-1]}
@@ -129,5 +133,4 @@ def find(repository: Repository, archive: str, backups: list[Json], unarchived: 
     for span in spans:
         span.is_open = unarchived is not None and number_of(span.segments[-1]) + 1 >= unarchived
         span.last_commit = last_commit(repository, span, segments)
-        span.end = max(usable_from(span.backups[-1]), span.last_commit)
     return spans
