@@ -121,6 +121,8 @@ fn the_refusal_names_exactly_the_users_whom_sshd_then_rejects() {
         block() { printf '%s\n' "Match $1" "${@:2}" >>/etc/ssh/sshd_config; }
         echo 'KbdInteractiveAuthentication yes' >/etc/ssh/sshd_config.d/60-codes.conf
         echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-provider.conf
+        # Otherwise sshd would soon drop each connection of the client that it has rejected.
+        echo 'PerSourcePenalties no' >/etc/ssh/sshd_config.d/70-penalties.conf
         sed -i '1i auth sufficient pam_succeed_if.so quiet user in code:remote:excepted' /etc/pam.d/sshd
         "#
     .to_owned();
