@@ -100,7 +100,7 @@ fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
             .run(&leader, "/var/lib/rancher-gen/folder/install.sh --problems")
             .contains("Its waiting log was dropped")
     });
-    assert_says(&servers.cluster.ends_with(1, "status"), "the storage does not take the archive of db");
+    assert_says(&servers.cluster.ends_with(1, "status"), "storage does not take the archive of db");
     assert_eq!(servers.sql(&leader, &format!("insert into orders values (4); {ORDERS}")), "1,2,3,4");
 
     servers.cluster.leave_room(&leader, None);
