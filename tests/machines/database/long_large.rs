@@ -28,6 +28,21 @@ for number in range(100_000):
     path.write_bytes(random.randbytes(random.randrange(4000)))
 "#;
 
+/// `pgbackrest restore` leaves the replay of the log to the first start of PostgreSQL.
+const PLAIN_RECOVERY: &str = r#"
+import os, pathlib, sys, time
+import recovery, repository, standalone
+folder, target = pathlib.Path("/srv/plain"), sys.argv[1].replace("T", " ").replace("Z", "+00")
+os.chdir(folder)
+start = time.monotonic()
+with repository.open_repository() as storage:
+    options = [f"--stanza={list(storage.archives())[0]}", f"--pg1-path={folder}/data", f"--process-max={min(4, os.cpu_count())}"]
+    storage.call("restore", *options, "--type=time", f"--target={target}", "--target-action=promote", seconds=None)
+    print(f"pgbackrest restore alone takes {time.monotonic() - start:.1f} s")
+    recovery.start(folder, storage.variables)
+standalone.control(folder, "stop", "--mode=fast")
+"#;
+
 const CHECKSUMS: &str = r"select format('select %L, count(*), sum(hashtext(note)) from %I', tablename, tablename)
     from pg_tables where schemaname = 'public' order by 1 \gexec";
 
@@ -94,12 +109,12 @@ impl Large {
         println!("{:4} s  {words}", start.elapsed().as_secs());
     }
 
-    /// Restores, and compares the first step, which alone depends on the size, with a plain command.
+    /// Restores, and compares the first step, which alone depends on the size, with plain commands.
     #[expect(clippy::print_stdout, reason = "docs/reference/performance.md has these figures")]
     fn compare(&self, words: &str, name: &str, plain: &str) {
         self.on_node("install -d -o postgres /srv/plain && sync");
         let start = Instant::now();
-        self.on_node(plain);
+        println!("{}", self.on_node(plain));
         let plain_seconds = start.elapsed().as_secs_f64();
         self.on_node("rm -r /srv/plain && sync");
 
@@ -125,10 +140,11 @@ impl Large {
     }
 
     fn restore_archive_and_volume(&self, time: &str) {
-        let restore = "r.call('restore', '--stanza=' + list(r.archives())[0], '--pg1-path=/srv/plain', f'--process-max={min(4, os.cpu_count())}', seconds=None)";
-        let script = format!("import os, repository\nwith repository.open_repository() as r: {restore}");
-        let plain = format!("cd /etc/patroni/member && runuser -u postgres -- python3 -Bc \"{script}\"");
-        self.compare(&format!("restore db --yes --at {time}"), "pgbackrest restore", &plain);
+        feed(&mut self.servers.cluster.machines[&self.node].command("cat >/srv/plain.py"), PLAIN_RECOVERY);
+        let plain = format!(
+            "runuser -u postgres -- env PYTHONPATH=/etc/patroni/member python3 -B /srv/plain.py {time}"
+        );
+        self.compare(&format!("restore db --yes --at {time}"), "pgbackrest restore and the replay", &plain);
         assert!(self.has_tables(PSQL));
 
         let plain = "/etc/rancher-gen/backup.sh restic notes restore latest --target /srv/plain";
