@@ -260,9 +260,10 @@ fn a_host_process_stops_for_the_copy_of_its_folders() {
     assert_eq!(cluster.run("node", "cd '/srv/b [1]' && find * | sort"), "file\nkept\nkept/cache");
 
     fs::write(cluster.desk().join("other.env"), "BACKUP_PASSWORD=second-one").unwrap();
-    assert_says(&cluster.ends_with(1, "deploy --yes --secrets other.env"), "--accept backup-password");
-    cluster.run("node", "echo second-one | /etc/rancher-gen/backup.sh restic db key add");
-    cluster.ends_with(0, "deploy --yes --secrets other.env");
+    // No backup was made since the restore, so the plan looks for a reset of the server.
+    let printed = cluster.ends_with(0, "deploy --yes --secrets other.env");
+    assert_says(&printed, "removes the former password");
+    assert!(!printed.contains("cannot be read"), "{printed}");
     cluster.run("box", "rm -r /srv/products");
     assert_says(&cluster.ends_with(1, SAVE), "cannot be read");
 }

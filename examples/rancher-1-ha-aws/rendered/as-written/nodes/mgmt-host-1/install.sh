@@ -7994,7 +7994,7 @@ SEARCH_SECONDS=60
 
 # Like `list_backups`, for a deployment. A repository that does not exist yet has no backups, and any other failure is only reported.
 search_backups() { # SERVICE
-    local told repository seconds=$SEARCH_SECONDS
+    local told password repository seconds=$SEARCH_SECONDS
     provide_restic || return 0
     # Only this list lets the backups go on, so it gets no limit.
     if has_later_backups "$1"; then seconds=0; fi
@@ -8003,6 +8003,13 @@ search_backups() { # SERVICE
     0) report_backups "$1" "$told" && return ;;
     124) told="it has not answered within $SEARCH_SECONDS s" ;;
     esac
+    # A new password opens the storage only after the first step of the deployment.
+    password=$(replaced_secrets_of "$1" BACKUP_PASSWORD)
+    if [[ -n $password && $told == *'wrong password'* ]]; then
+        SECRET_VALUES[$password]=${REPLACED_VALUES[$password]} REPLACED_VALUES[$password]=''
+        search_backups "$1"
+        return
+    fi
     repository=$(backup_setting "$HERE" "$1" REPOSITORY)
     if [[ $repository == /* ]] && missing_mount_of "$repository" >/dev/null; then
         told="$(missing_mount_of "$repository") is not mounted"
