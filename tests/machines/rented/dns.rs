@@ -52,7 +52,8 @@ const INTERNAL: &str = "198.51.100.253";
 /// Each zone with its records. Only the first one takes updates, and both roots keep BIND from asking any other server.
 const ZONES: [(&str, &str); 6] = [
     // Its wildcard also answers for `_acme-challenge`, with a name in a zone that takes no updates.
-    ("example.com", "@ NS ns.test.\n* CNAME www.example.net.\nadmin-org TXT delegated"),
+    // The address keeps the wildcard from answering for `admin-org` too. lego would remove a TXT record there.
+    ("example.com", "@ NS ns.test.\n* CNAME www.example.net.\nadmin-org A 192.0.2.1"),
     // A zone at a provider that lego lacks. Its private site has no address.
     ("example.org", "@ NS ns.test.\n_acme-challenge.admin CNAME admin-org.example.com."),
     // A zone of somebody else.
