@@ -4,5 +4,5 @@ const globals = require("globals");
 module.exports = [
   require("@eslint/js").configs.recommended,
   { languageOptions: { ecmaVersion: 2022, globals: globals.browser } },
-  { files: ["**/*.cjs"], languageOptions: { globals: globals.node } },
+  { files: ["**/*.cjs"], languageOptions: { ecmaVersion: "latest", globals: globals.node } },
 ];

@@ -10,7 +10,7 @@ use crate::error::Error;
 
 /// Returns the option with a space before it, for the commands that a message proposes.
 pub fn option(chosen: Option<&str>) -> String {
-    chosen.map(|name| format!(" --environment {name}")).unwrap_or_default()
+    chosen.map_or_default(|name| format!(" --environment {name}"))
 }
 
 /// Returns the environment in which to read an earlier version of the file. It can be older than the section `environments`.

@@ -110,7 +110,7 @@ pub fn new_secrets(old: &Topology, new: &Topology) -> BTreeMap<Name, Vec<NodeId>
     let earlier = earlier_nodes(old, new);
     let mut all: BTreeMap<Name, Vec<NodeId>> = BTreeMap::new();
     for node in new.node_ids() {
-        let known = earlier.get(&node).map(|node| secrets(old, *node)).unwrap_or_default();
+        let known = earlier.get(&node).map_or_default(|node| secrets(old, *node));
         for name in secrets(new, node).into_iter().filter(|name| !known.contains(name)) {
             all.entry(name).or_default().push(node);
         }

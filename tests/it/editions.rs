@@ -116,7 +116,7 @@ fn only_the_new_edition_limits_the_ciphers_of_a_proxy() {
 fn rendered(services: &str, path: &str) -> String {
     let topology = topology(&format!("{ONE_NODE}edition: 2027\nservices: {{{services}}}\n"));
     let tree = render(&topology, &Templates::embedded(), &Selection::default()).unwrap().tree;
-    tree.get(&format!("nodes/a/{path}")).map(|file| file.contents.to_string()).unwrap_or_default()
+    tree.get(&format!("nodes/a/{path}")).map_or_default(|file| file.contents.to_string())
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn automatic_updates_leave_out_servers_with_state_and_none_of_their_tools() {
         ),
     ] {
         let settings = rendered(&format!("s: {{{keys}}}"), "apt.conf");
-        let held = settings.lines().filter_map(|line| line.strip_prefix("    \"")?.strip_suffix("\";"));
+        let held = settings.lines().filter_map(|line| line.strip_circumfix("    \"", "\";"));
         assert_eq!(held.collect::<Vec<_>>().join(" "), expected, "{keys}");
     }
 }

@@ -299,9 +299,9 @@ fn shared_variables_get_an_anchor_and_profiles_are_chosen() {
         "x-app-env: &app-env REGION: eu VERSION: v1.4.2 SESSION_KEY_BASE: {secret: SESSION_KEY_BASE}",
     );
     assert_says(&ran.err, "the service `debug`: its profile is not active");
-    assert!(
-        topology(&rancher_gen(&folder, &["import", "--out", "-", "--profile", "debug"]).out).services.len()
-            == 5
+    assert_eq!(
+        topology(&rancher_gen(&folder, &["import", "--out", "-", "--profile", "debug"]).out).services.len(),
+        5
     );
 }
 

@@ -39,7 +39,7 @@ fn with(keys: &str) -> Imported {
 
 fn remarks(imported: &Imported, heading: &str) -> String {
     let found = imported.remarks.iter().find(|(title, _)| title.starts_with(heading));
-    found.map(|(_, lines)| lines.join("\n")).unwrap_or_default()
+    found.map_or_default(|(_, lines)| lines.join("\n"))
 }
 
 #[test]

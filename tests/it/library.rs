@@ -197,7 +197,7 @@ fn the_page_keeps_its_links_to_files_beside_an_added_output() {
 fn the_selection_applies_to_an_added_output() {
     let one_node = with_names(&Selection { only: Vec::new(), node: shop().node_named("shop-2") });
     assert_eq!(paths_of_names(&one_node), ["nodes/shop-2/name.txt"]);
-    assert!(paths_of_names(&with_names(&Selection { only: vec!["compose"], node: None })).is_empty());
+    assert_eq!(paths_of_names(&with_names(&Selection { only: vec!["compose"], node: None })), [""; 0]);
     assert_eq!(with_names(&Selection { only: vec!["names"], node: None }).tree.len(), 3);
 }
 

@@ -114,7 +114,7 @@ fn the_rows_follow_the_traffic_and_the_page_does_not_depend_on_the_selection() {
         texts(&svg, "ports end"),
         ["80", "3000", "5432", "6379", "22", "22", "80, 443, 123/udp", "443"]
     );
-    assert!(page == rendered(SHOP, &[])[0]);
+    assert_eq!(page, rendered(SHOP, &[])[0]);
 }
 
 #[test]

@@ -7,8 +7,7 @@ use crate::support::fixtures::processes::{topology, with_files};
 
 fn lines(text: &str, path: &str) -> Vec<String> {
     let tree = rendered(text).tree;
-    let all =
-        tree.get(&format!("nodes/n-1/{path}")).map(|file| file.contents.to_string()).unwrap_or_default();
+    let all = tree.get(&format!("nodes/n-1/{path}")).map_or_default(|file| file.contents.to_string());
     all.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
 }
 

@@ -165,7 +165,7 @@ fn labels_of_processes_and_databases_are_shown_and_change_no_file() {
 #[test]
 fn each_derived_entry_names_the_key_that_it_follows_from() {
     let shop = topology(SHOP);
-    let origin = |path: Option<KeyPath>| path.map(|path| path.to_string()).unwrap_or_default();
+    let origin = |path: Option<KeyPath>| path.map_or_default(|path| path.to_string());
     let mut entries: Vec<(&str, String)> =
         shop.workloads().map(|own| (own.name.as_str(), origin(own.derived_from))).collect();
     for id in shop.load_balancer_ids() {

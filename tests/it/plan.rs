@@ -234,7 +234,7 @@ fn a_port_change_interrupts_clients_that_are_updated_in_another_step() {
     assert_eq!(interrupted(&new.replace("APP_PORT: 8080", "APP_PORT: 8081")), [json!(["proxy", 2, 3])]);
     let both =
         new.replace("'8081:8080'", "'8080:8080', '8081:8080'").replace("APP_PORT: 8080", "APP_PORT: 8081");
-    assert!(interrupted(&both).is_empty());
+    assert_eq!(interrupted(&both), Vec::<serde_json::Value>::new());
 }
 
 #[test]

@@ -109,7 +109,7 @@ fn compose_keys() -> String {
             }
             _ => format!("`{}`", key.name.replace('_', "-")),
         };
-        let since = key.since.map(|(major, minor)| format!("{major}.{minor:02}")).unwrap_or_default();
+        let since = key.since.map_or_default(|(major, minor)| format!("{major}.{minor:02}"));
         let _ =
             writeln!(out, "| `{}` | {own} | {since} | {} |", key.name, key.inspected.map_or("", |_| "yes"));
     }

@@ -13,6 +13,7 @@ mod inventory_0_1_6;
 mod names;
 #[path = "../released/program.rs"]
 #[expect(deprecated, reason = "it uses the released names")]
+#[expect(clippy::assert_is_empty, reason = "it stays as it was released")]
 mod program;
 #[path = "../released/0.1.1/program.rs"]
 mod program_0_1_1;
@@ -21,6 +22,7 @@ mod program_0_1_2;
 #[path = "../released/0.1.3/program.rs"]
 mod program_0_1_3;
 #[path = "../released/0.1.4/program.rs"]
+#[expect(clippy::assert_is_empty, reason = "it stays as it was released")]
 mod program_0_1_4;
 #[path = "../released/0.1.5/program.rs"]
 mod program_0_1_5;

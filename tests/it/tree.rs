@@ -23,7 +23,7 @@ fn a_second_run_touches_nothing() {
     let written = put(&tree, &out).unwrap();
     assert_eq!((written.placed, written.unchanged), (0, 3));
     assert_eq!(before, [stamp("nodes/a/compose.yaml"), stamp(".rancher-gen/manifest.json")]);
-    assert!(check(&tree, &out, &|_, _| true).unwrap().is_empty());
+    assert_eq!(check(&tree, &out, &|_, _| true).unwrap(), []);
 }
 
 #[test]

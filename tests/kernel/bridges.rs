@@ -27,9 +27,9 @@ fn two_projects_share_a_node_and_each_finds_its_own_db() {
         assert_eq!(address("shop", name), "(172.22.1.254)\n");
     }
     assert_eq!(address("wiki", "db"), address("wiki", "wiki-db"));
-    assert!(
-        shell("docker network ls -q -f name=_shop_ | xargs docker network inspect -f '{{.Internal}}'")
-            == "true\n"
+    assert_eq!(
+        shell("docker network ls -q -f name=_shop_ | xargs docker network inspect -f '{{.Internal}}'"),
+        "true\n"
     );
 
     // Each client tries all addresses of all servers at once.

@@ -96,7 +96,7 @@ impl Host {
         assert!(sets.notes.is_empty(), "{:?}", sets.notes);
         let interfaces = ip_address::read(&self.namespace.ip("address")).unwrap().interfaces;
         let admission = policy.admission(&interfaces, family);
-        assert!(!admission.space.is_empty());
+        assert_ne!(admission.space, []);
         let names = outside(policy);
         let inbound: Vec<&str> = names.iter().map(String::as_str).collect();
         let facts = HostFacts::of_interfaces(interfaces, sets.sets);

@@ -124,7 +124,7 @@ fn check_all(services: &[(&str, String)]) -> (Option<i32>, Vec<String>) {
     let names: Vec<&str> = services.iter().map(|(name, _)| *name).collect();
     let output = Node::new(services).run(&names, &[]);
     let text = String::from_utf8(output.stderr).unwrap();
-    let lines = text.lines().map(|line| line.strip_prefix("unhealthy: ").unwrap_or(line).to_owned());
+    let lines = text.lines().map(|line| line.trim_prefix("unhealthy: ").to_owned());
     (output.status.code(), lines.collect())
 }
 

@@ -270,6 +270,6 @@ fn a_rule_set_is_the_same_however_it_is_printed() {
         };
         let read = iptables::read(&(other + &saved), None).unwrap();
         assert_eq!(read.notes.len(), 4, "{:?}", read.notes);
-        assert!(read.rules.tables["filter"].chains["INPUT"].rules[0].conditions.is_empty());
+        assert_eq!(read.rules.tables["filter"].chains["INPUT"].rules[0].conditions, []);
     }
 }

@@ -206,7 +206,7 @@ fn a_project_is_taken_over_with_its_data_and_handed_back() {
     assert_eq!(host.containers(), before);
     assert_eq!(host.inside("shop_db", read), "row\nlater\nfile\n7:8\n7:8");
     assert_says(&host.inside("shop-web-1", "/busybox ping -c 1 db"), "172.22.1.254");
-    assert!(machine.enabled().is_empty());
+    assert_eq!(machine.enabled(), [""; 0]);
     // Compose accepts the network as its own again.
     host.engine.docker(&["compose", "-f", machine.path("compose.yaml").to_str().unwrap(), "up", "-d"]);
     assert_says(&machine.refused(&node, &["--any-host"]), "but the volume files has data too");

@@ -218,10 +218,10 @@ fn installation(lab: &Lab) {
     lab.cluster.run("db-1", "patronictl -c /etc/patroni/config.yml list | grep Leader");
     let anonymous =
         with_variables("unset ETCDCTL_CERT ETCDCTL_KEY; etcdctl --command-timeout 2s member list");
-    assert!(lab.having(&["db-1"], &anonymous).is_empty());
+    assert_eq!(lab.having(&["db-1"], &anonymous), [""; 0]);
     // Connection tracking alone can let VRRP pass, so the rule itself has to count packets.
     let counted = "iptables-save -c -t mangle | grep -E -- '^.[1-9].* -p (112|vrrp) '";
-    assert!(!lab.having(&["lb-1", "lb-2"], counted).is_empty());
+    assert_ne!(lab.having(&["lb-1", "lb-2"], counted), [""; 0]);
 }
 
 fn failures(lab: &mut Lab) {

@@ -133,7 +133,7 @@ fn map(value: &Value) -> BTreeMap<String, Option<String>> {
 }
 
 fn service(value: &Value) -> Service {
-    let or_empty = |key: &str| value.get(key).map(text).unwrap_or_default();
+    let or_empty = |key: &str| value.get(key).map_or_default(text);
     let depends_on = match &value["depends_on"] {
         Value::Object(all) => all.keys().cloned().collect(),
         other => list(other).into_iter().collect(),
@@ -153,10 +153,7 @@ fn service(value: &Value) -> Service {
             .into_iter()
             .map(|(key, value)| (key, value.unwrap_or_default()))
             .collect(),
-        logging: (
-            value["logging"].get("driver").map(text).unwrap_or_default(),
-            map(&value["logging"]["options"]),
-        ),
+        logging: (value["logging"].get("driver").map_or_default(text), map(&value["logging"]["options"])),
         privileged: value["privileged"] == true,
         stdin: value["stdin_open"] == true,
         restart: or_empty("restart"),
@@ -187,7 +184,7 @@ fn port(value: &Value) -> (String, u16, u16, String) {
 fn volume(value: &Value) -> String {
     if let Value::String(text) = value {
         let text = text.replace("$$", "$");
-        return text.strip_suffix(":rw").unwrap_or(&text).to_owned();
+        return text.trim_suffix(":rw").to_owned();
     }
     let end = if value["read_only"] == true { ":ro" } else { "" };
     format!("{}:{}{end}", text(&value["source"]), text(&value["target"]))

@@ -79,9 +79,8 @@ fn imported(path: &str, input: &str) -> BTreeMap<String, Value> {
     assert_eq!(ran.code, Some(0), "{}", ran.err);
     let ran = rancher_gen(folder, &["render", "topology.yaml", "--out", "out"]);
     assert_eq!(ran.code, Some(0), "{}", ran.err);
-    let secrets = fs::read_to_string(folder.join("secrets.yaml"))
-        .map(|text| yaml(&[&text], None).remove(0))
-        .unwrap_or_default();
+    let secrets =
+        fs::read_to_string(folder.join("secrets.yaml")).map_or_default(|text| yaml(&[&text], None).remove(0));
     services(&config(&folder.join("out/nodes/node"), &secrets["secrets"]))
 }
 

@@ -72,7 +72,7 @@ pub fn reason(
         Reason::ServerMoves { server, settings } => {
             let names: Vec<&str> = settings.iter().map(|setting| setting.name.as_str()).collect();
             let node = settings.first().map(|setting| &old[setting.node]);
-            let node = node.map(|node| format!("{} ({})", node.name, node.address)).unwrap_or_default();
+            let node = node.map_or_default(|node| format!("{} ({})", node.name, node.address));
             let (server, verb) = (&new[*server], if names.len() == 1 { "points" } else { "point" });
             let address = server.placement.first().map(|node| new[*node].address.to_string());
             format!(

@@ -126,7 +126,7 @@ fn deployment(word: &str) -> Result<(Name, Vec<String>), String> {
 fn options(args: &Args) -> Options {
     let mut options = args.login.options(&args.from);
     options.paths.clone_from(&args.paths);
-    options.folder = args.out.parent().map(Path::to_owned).unwrap_or_default();
+    options.folder = args.out.parent().map_or_default(Path::to_owned);
     options.further_deployments.clone_from(&args.with);
     options.nodes.clone_from(&args.node);
     options.project_name.clone_from(&args.project_name);

@@ -53,7 +53,7 @@ pub(super) fn word(
     for Segment { text, secret, .. } in segments {
         // Both formats write a text either bare or in double quotes.
         let quoted = format.quote(text)?;
-        word += quoted.strip_prefix('"').and_then(|inner| inner.strip_suffix('"')).unwrap_or(&quoted);
+        word += quoted.strip_circumfix('"', '"').unwrap_or(&quoted);
         word.extend(secret.iter().map(|secret| format!("${{{}}}", reference(secret))));
     }
     Raw::quoted(format, &[Piece::Word("\""), Piece::Checked(&word), Piece::Word("\"")])

@@ -25,11 +25,10 @@ fn has_own_login(topology: &Topology, node: NodeId) -> bool {
 /// Returns the command that opens a shell on a node.
 pub(super) fn login(topology: &Topology, node: NodeId) -> String {
     let (pool, address) = (topology.pool_of(node), topology.ssh_destination(node));
-    let jump = jump_host(topology, node).map(|host| format!("-J {host} ")).unwrap_or_default();
+    let jump = jump_host(topology, node).map_or_default(|host| format!("-J {host} "));
     let user = user(topology, pool)
         .filter(|_| !has_own_login(topology, node))
-        .map(|user| format!("{user}@"))
-        .unwrap_or_default();
+        .map_or_default(|user| format!("{user}@"));
     format!("ssh {jump}{user}{address}")
 }
 

@@ -22,11 +22,7 @@ pub fn iptables_comment(value: &str) -> Result<String, Unquotable> {
     }
     let mut kept = value.to_owned();
     if kept.len() > COMMENT_BYTES {
-        let mut end = COMMENT_BYTES - '…'.len_utf8();
-        while !kept.is_char_boundary(end) {
-            end -= 1;
-        }
-        kept.truncate(end);
+        kept.truncate(kept.floor_char_boundary(COMMENT_BYTES - '…'.len_utf8()));
         kept.push('…');
     }
     Ok(format!("\"{}\"", kept.replace('\\', "\\\\").replace('"', "\\\"")))

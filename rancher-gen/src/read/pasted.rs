@@ -209,7 +209,7 @@ fn undecorated(line: &str) -> String {
     let line = line.replace('\u{a0}', " ");
     let mut line = line.trim_start_matches('\u{feff}');
     while let Some(quoted) = line.strip_prefix('>') {
-        line = quoted.strip_prefix(' ').unwrap_or(quoted);
+        line = quoted.trim_prefix(' ');
     }
     let line = line.trim_matches(['`', '\r']);
     // iptables prints no colours, so an escape sequence in a rule is part of that rule.

@@ -100,8 +100,7 @@ impl<'t> Lines<'t> {
     }
 
     fn boundary(&self, byte: usize) -> usize {
-        let at = byte.min(self.text.len());
-        (0..=at).rev().find(|at| self.text.is_char_boundary(*at)).unwrap_or(0)
+        self.text.floor_char_boundary(byte)
     }
 
     fn position(&self, byte: usize) -> Position {

@@ -81,7 +81,7 @@ fn function_name(line: &str) -> Option<&str> {
 }
 
 fn variable_name(line: &str) -> Option<&str> {
-    name_before(line.strip_prefix("declare -A ").unwrap_or(line), "=")
+    name_before(line.trim_prefix("declare -A "), "=")
 }
 
 fn name_before<'t>(line: &'t str, sign: &str) -> Option<&'t str> {

@@ -58,7 +58,7 @@ pub fn packed_paths(folder: &Path) -> impl Iterator<Item = PathBuf> {
     walk(folder).flatten().take(MOST_ENTRIES + 1).map(DirEntry::into_path)
 }
 
-fn walk(folder: &Path) -> impl Iterator<Item = walkdir::Result<DirEntry>> {
+fn walk(folder: &Path) -> impl Iterator<Item = Result<DirEntry, walkdir::Error>> {
     let entries = WalkDir::new(folder).min_depth(1).sort_by_file_name().into_iter();
     entries.filter_entry(|entry| IGNORED.iter().all(|name| entry.file_name() != *name))
 }
@@ -92,7 +92,7 @@ fn entries(folder: &Path) -> io::Result<Vec<DirEntry>> {
 
 fn append(archive: &mut tar::Builder<Vec<u8>>, name: &Path, entry: &DirEntry) -> io::Result<()> {
     let mut header = Header::new_gnu();
-    header.set_metadata_in_mode(&entry.metadata()?, HeaderMode::Deterministic);
+    header.set_metadata_in_mode(&entry.path().symlink_metadata()?, HeaderMode::Deterministic);
     match header.entry_type() {
         EntryType::Directory => archive.append_data(&mut header, name, io::empty()),
         EntryType::Symlink => {

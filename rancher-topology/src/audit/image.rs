@@ -43,7 +43,7 @@ fn place<'a>(image: &Image<'a>) -> (&'a str, &'a str) {
     let path = image.path();
     let host = image.repository.strip_suffix(path).unwrap_or_default().trim_end_matches('/');
     match host {
-        "" | "docker.io" | "index.docker.io" => ("docker.io", path.strip_prefix("library/").unwrap_or(path)),
+        "" | "docker.io" | "index.docker.io" => ("docker.io", path.trim_prefix("library/")),
         host => (host, path),
     }
 }

@@ -326,7 +326,7 @@ impl Changes {
         let placement = placement::placement(old, new, &matched);
         let mut changes = Self {
             data: data::data(old, new, &matched, &placement).0,
-            listening: joint.as_ref().map(traffic::Joint::listening).unwrap_or_default(),
+            listening: joint.as_ref().map_or_default(traffic::Joint::listening),
             traffic: joint.map(|joint| joint.traffic()),
             over_v6,
             unenforced_rules,

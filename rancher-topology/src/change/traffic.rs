@@ -125,7 +125,7 @@ impl<'t> Joint<'t> {
         } else {
             (self.old, to.before.map(|at| &self.before.classes()[at]))
         };
-        let parts = class.map(|class| class.parts(services)).unwrap_or_default();
+        let parts = class.map_or_default(|class| class.parts(services));
         let effect = |(services, listening): (Services, Option<Vec<Owner>>)| {
             let names = |owners: Vec<Owner>| owners.iter().map(|own| own.name(topology).to_owned()).collect();
             Effect { kind, services, listening: listening.map(names) }

@@ -114,7 +114,7 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
                     Scheme::Internal => "internal",
                 };
                 let kind = if own.kind.is_v2() { format!("{}, ", own.kind.as_str()) } else { String::new() };
-                let at = own.virtual_address().map(|address| format!(" at {address}")).unwrap_or_default();
+                let at = own.virtual_address().map_or_default(|address| format!(" at {address}"));
                 let place = (!topology.network.is_derived())
                     .then(|| format!(" in {}", subnets(topology, &own.subnets)));
                 format!("{kind}{scheme}{at}{}", place.unwrap_or_default())
@@ -246,7 +246,7 @@ fn listener_details(listeners: &[Listener]) -> BTreeMap<String, String> {
             all.insert(format!("redirect from {} on {port}", redirect.from), redirect.to.to_string());
         }
         let source = if *listener.preserve_client_address { ", with the client's address" } else { "" };
-        let host = listener.health_check_host.as_ref().map(|host| format!(" as {host}")).unwrap_or_default();
+        let host = listener.health_check_host.as_ref().map_or_default(|host| format!(" as {host}"));
         for group in &listener.target_groups {
             all.insert(
                 format!("target group {}", group.key()),

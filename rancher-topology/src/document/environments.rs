@@ -112,7 +112,7 @@ fn is_valid(name: &str) -> bool {
 fn no_choice(tree: &Tree, wanted: Option<&str>) -> Diagnostic {
     let top = tree.entries(tree.root).unwrap_or_default();
     let section = top.iter().find(|(key, _)| tree.scalar(*key) == Some(SECTION));
-    let span = section.map(|(key, _)| tree.nodes[*key].span).unwrap_or_default();
+    let span = section.map_or_default(|(key, _)| tree.nodes[*key].span);
     let names: Vec<&str> = entries(tree).iter().filter_map(|(name, _)| tree.scalar(*name)).collect();
     let options: Vec<String> = names.iter().map(|name| format!("`--environment {name}`")).collect();
     let help = match wanted.and_then(|wanted| nearest(wanted, names.iter().copied())) {

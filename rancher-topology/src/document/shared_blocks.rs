@@ -59,7 +59,7 @@ pub(super) fn unused(tree: &Tree, environment: NodeId) -> Vec<Span> {
         }
     }
     // Only the blocks of the top level can be overridden.
-    for service in tree.value_of(environment, "services").map(|all| tree.values(all)).unwrap_or_default() {
+    for service in tree.value_of(environment, "services").map_or_default(|all| tree.values(all)) {
         unused.extend(
             blocks(tree, service).into_iter().filter(|(.., own)| !has_anchor[*own]).map(|(_, key, _)| key),
         );

@@ -161,7 +161,7 @@ pub fn parse(text: &str) -> Result<Tree, Diagnostic> {
     if text.len() > MOST_BYTES {
         return Err(too_large());
     }
-    let bare = text.strip_prefix('\u{FEFF}').unwrap_or(text);
+    let bare = text.trim_prefix('\u{FEFF}');
     let before = text.len() - bare.len();
     let build = |parsed: &str| Builder::new(bare, before).build(parsed);
     // The parser refuses two valid forms. It gets a copy without them, in which each character keeps its place.
@@ -367,7 +367,8 @@ impl<'t> Builder<'t> {
         let end = if open.flow { self.before + closed(self.text, open.end - self.before) } else { open.end };
         let span = Span { start: open.start, end: end.max(open.start) };
         let kind = if open.mapping {
-            let entries: Vec<_> = open.children.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+            let entries: Vec<_> =
+                open.children.as_chunks().0.iter().map(|&[key, value]| (key, value)).collect();
             self.reject_duplicate_keys(&entries)?;
             Kind::Mapping(entries)
         } else {
@@ -485,6 +486,19 @@ mod tests {
             ),
             ("---\na: b\n---\n", &["a", "b"]),
             ("a: b\r\n--- # end\r\n\r\n...\r\n", &["a", "b"]),
+        ] {
+            assert_eq!(scalars(text), expected, "{text}");
+        }
+    }
+
+    /// YAML 1.2 forbids these forms, but 0.1.6 reads them.
+    #[test]
+    fn stored_files_with_lax_yaml_are_read() {
+        for (text, expected) in [
+            ("a:\n  - \"b\n  c\"\n", &["a", "b c"][..]),
+            ("a: [b, >, c, ||, >=1]\n", &["a", "b", ">", "c", "||", ">=1"]),
+            ("a: \"\u{1b}[1m\"\n", &["a", "\u{1b}[1m"]),
+            ("# it\u{92}s\na: b\n", &["a", "b"]),
         ] {
             assert_eq!(scalars(text), expected, "{text}");
         }

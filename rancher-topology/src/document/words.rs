@@ -55,7 +55,7 @@ pub(crate) fn json(yaml: &str) -> Option<String> {
 /// An entry of a mapping, `key: value`, as JSON.
 pub(crate) fn json_entry(yaml: &str) -> Option<String> {
     let mapping = json(&format!("{{{yaml}}}"))?;
-    Some(mapping.strip_prefix('{')?.strip_suffix('}')?.to_owned())
+    mapping.strip_circumfix('{', '}').map(str::to_owned)
 }
 
 fn json_of(tree: &Tree, id: NodeId) -> String {

@@ -304,7 +304,7 @@ impl<'t> Simulation<'t> {
             Thing::SshAccess(id) => format!("SSH access through {}", self.topology[id].name),
             Thing::Entry(id) => {
                 let entry = self.entry(id);
-                let rule = entry.rule.as_ref().map(|rule| format!(" {rule}")).unwrap_or_default();
+                let rule = entry.rule.as_ref().map_or_default(|rule| format!(" {rule}"));
                 format!("{}:{}{rule}", self.topology[entry.balancer].name, entry.listen)
             }
         }

@@ -195,7 +195,7 @@ impl<'a> Walk<'a> {
             PathStep::Key(key) => nearest(key, entries.iter().filter_map(|(own, _)| self.tree.scalar(*own))),
             PathStep::Index(_) => None,
         };
-        let advice = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
+        let advice = near.map_or_default(|near| format!("; did you mean `{near}`?"));
         self.error(
             EditErrorKind::NotFound,
             &format!("the file has no `{}`{advice}", self.path.first(depth + 1)),

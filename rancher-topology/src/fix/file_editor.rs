@@ -153,7 +153,7 @@ impl FileEditor {
             return Err(walk.error(EditErrorKind::Layout, reason));
         };
         if let Some(error) = new_error(&self.text, &text) {
-            let help = error.help.map(|help| format!("; {help}")).unwrap_or_default();
+            let help = error.help.map_or_default(|help| format!("; {help}"));
             return Err(walk.error(EditErrorKind::Invalid, &format!("{}{help}", error.message)));
         }
         self.text = text;

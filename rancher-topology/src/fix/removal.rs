@@ -133,7 +133,7 @@ impl Removal<'_, '_> {
         let (text, start) = (self.editor.text, self.item(position).start);
         if matches!(self.editor.tree.nodes[self.collection].kind, Kind::Mapping(_)) {
             // Explicit keys (`? key`) are rare and not supported.
-            return Some(start).filter(|_| !text[line_start(text, start)..start].trim_end().ends_with('?'));
+            return (!text[line_start(text, start)..start].trim_end().ends_with('?')).then_some(start);
         }
         let before = text[..start].trim_end();
         let line = line_start(text, before.len());

@@ -19,7 +19,7 @@ impl Interfaces {
 
     /// Returns the number of bits in a class number.
     pub(super) fn bits(&self) -> u8 {
-        u8::try_from(usize::BITS - self.classes.len().leading_zeros()).unwrap_or(u8::MAX).max(1)
+        u8::try_from(self.classes.len().bit_width()).unwrap_or(u8::MAX).max(1)
     }
 
     /// Returns the class of the loopback interface, if it has its own.

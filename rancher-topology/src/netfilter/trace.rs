@@ -329,7 +329,7 @@ impl<'a> Way<'_, 'a> {
         let inbound = self.fields.get(&Field::Inbound);
         let of = |one: &&HostInterface| inbound == Some(&shared.interfaces.class(&one.name));
         let interface = facts.interfaces.iter().flatten().find(of);
-        let own = interface.map(|one| one.redirects_to(rules.family)).unwrap_or_default();
+        let own = interface.map_or_default(|one| one.redirects_to(rules.family));
         if own.is_empty() { facts.addresses(rules.family).unwrap_or_default() } else { own }
     }
 }

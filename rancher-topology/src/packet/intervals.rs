@@ -42,7 +42,6 @@ impl Intervals {
     }
 
     /// The intervals, lowest first: they neither overlap nor touch.
-    #[must_use]
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (u128, u128)> + ExactSizeIterator + '_ {
         self.0.iter().copied()
     }

@@ -168,7 +168,7 @@ impl SecurityPolicy {
                 origin: Origin::Stated,
                 members: Vec::new(),
                 inbound: lower(&group.inbound),
-                outbound: group.outbound.as_deref().map(lower).unwrap_or_default(),
+                outbound: group.outbound.as_deref().map_or_default(lower),
             });
         }
         let pools = topology.pool_ids().map(|id| (Member::Pool(id), &topology[id].groups));

@@ -144,8 +144,7 @@ impl Probes {
             by_address: by_address.collect(),
             blocked: matrix
                 .as_ref()
-                .map(|own| blocked(topology, own, &inbound.collect::<Vec<_>>()))
-                .unwrap_or_default(),
+                .map_or_default(|own| blocked(topology, own, &inbound.collect::<Vec<_>>())),
             clients,
             flows: own.into_iter().map(|id| (id, ends(topology, flows[id].server))).collect(),
             matrix,

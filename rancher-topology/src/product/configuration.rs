@@ -74,7 +74,7 @@ fn folded(text: &str) -> String {
 /// Returns the value at the start of the text after a name. A list goes on after a comma and a space.
 fn value(after: &str) -> &str {
     let text = after.trim_start_matches(['"', '\'']).trim_start();
-    let text = text.strip_prefix(['=', ':']).unwrap_or(text).trim_start();
+    let text = text.trim_prefix(['=', ':']).trim_start();
     let mut ends = text.match_indices([' ', '\t', '\n', ';']).map(|(at, _)| at);
     let end = ends.find(|at| !text[..*at].ends_with(',')).unwrap_or(text.len());
     text[..end].trim_matches(['"', '\'', ',', '}'])

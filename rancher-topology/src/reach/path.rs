@@ -67,7 +67,7 @@ impl<'q> Path<'q> {
 
     /// Appends a hop with the same source as the previous hop.
     pub(super) fn then(mut self, kind: HopKind, destination: String, ports: PortRange) -> Self {
-        let source = self.hops.last().map(|hop| hop.source.clone()).unwrap_or_default();
+        let source = self.hops.last().map_or_default(|hop| hop.source.clone());
         self.hops.push(hop(kind, source, destination, ports));
         self
     }

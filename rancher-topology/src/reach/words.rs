@@ -265,5 +265,5 @@ fn around(first: IpNet, last: IpNet) -> IpNet {
 /// Returns a line of `traffic-to`. If two hops ask for the same line, it is printed once.
 pub(super) fn entry(name: &str, ports: Ports) -> String {
     let port = ports.to_string();
-    format!("- \"{name}:{}\"", port.strip_suffix("/tcp").unwrap_or(&port))
+    format!("- \"{name}:{}\"", port.trim_suffix("/tcp"))
 }

@@ -251,14 +251,14 @@ fn direct(
         let Containers { created, recreated, restarted, removed, may_restart, start_first, .. } =
             &step.containers;
         let of_old = |names: &[Name]| {
-            let known = before.map(|node| containers_on(old, node)).unwrap_or_default();
+            let known = before.map_or_default(|node| containers_on(old, node));
             count(old, names, &known)
                 .into_iter()
                 .filter_map(|(id, count)| Some((*same.get(&id)?, count)))
                 .collect_btree()
         };
         let of_new = |names: &[Name]| {
-            let known = after.map(|node| containers_on(new, node)).unwrap_or_default();
+            let known = after.map_or_default(|node| containers_on(new, node));
             count(new, names, &known)
         };
         let mut removed: BTreeMap<ServiceId, usize> = match (step.action, before) {

@@ -123,12 +123,7 @@ impl<K: Clone + Default> Change<K> {
         let neighbours = Neighbours::on(topology, self.node);
         let servers = |(id, names): (&ServiceId, &Vec<Name>)| {
             let changed = names.iter().find(|name| self.of(name).is_some());
-            (
-                *id,
-                changed
-                    .map(|name| self.changing_servers(topology, &neighbours, *id, name))
-                    .unwrap_or_default(),
-            )
+            (*id, changed.map_or_default(|name| self.changing_servers(topology, &neighbours, *id, name)))
         };
         let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect_btree();
         loop {

@@ -47,7 +47,7 @@ impl Refusal for InvalidAddress {
 fn corrected_names(text: &str) -> Option<String> {
     let mut names = Vec::new();
     for written in text.split([',', ' ']).filter(|written| !written.is_empty()) {
-        let bare = written.strip_prefix("https://").unwrap_or(written).trim_end_matches('/');
+        let bare = written.trim_prefix("https://").trim_end_matches('/');
         let bare = bare.rsplit_once(':').filter(|(_, port)| *port == "443").map_or(bare, |(name, _)| name);
         names.push(bare.parse::<SiteAddress>().ok().filter(|_| bare.contains('.'))?.to_string());
     }
@@ -171,7 +171,7 @@ impl FromStr for DnsName {
     type Err = InvalidAddress;
 
     fn from_str(word: &str) -> Result<Self, InvalidAddress> {
-        let name = word.strip_suffix('.').unwrap_or(word);
+        let name = word.trim_suffix('.');
         let is_label = |label: &str| {
             (1..=63).contains(&label.len())
                 && label.trim_matches('-') == label

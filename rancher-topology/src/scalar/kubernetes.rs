@@ -100,8 +100,7 @@ impl FromStr for KubernetesVersion {
 
     fn from_str(word: &str) -> Result<Self, InvalidSoftware> {
         let read = |distribution: Distribution| {
-            let (numbers, revision) =
-                word.strip_prefix('v').unwrap_or(word).split_once(distribution.mark())?;
+            let (numbers, revision) = word.trim_prefix('v').split_once(distribution.mark())?;
             match (version(numbers)?.numbers(), version(revision)?.numbers()) {
                 (&[1, minor, patch], &[revision]) => Some(Self { distribution, minor, patch, revision }),
                 _ => None,
@@ -149,7 +148,7 @@ impl FromStr for ChartVersion {
     type Err = InvalidSoftware;
 
     fn from_str(word: &str) -> Result<Self, InvalidSoftware> {
-        match version(word.strip_prefix('v').unwrap_or(word)).as_ref().map(super::Version::numbers) {
+        match version(word.trim_prefix('v')).as_ref().map(super::Version::numbers) {
             Some(&[major, minor, patch]) => Ok(Self { major, minor, patch }),
             _ => Err(InvalidSoftware::new(word, "version of three numbers")),
         }

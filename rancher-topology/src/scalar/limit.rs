@@ -43,8 +43,8 @@ impl FromStr for Memory {
     type Err = InvalidLimit;
 
     fn from_str(word: &str) -> Result<Self, InvalidLimit> {
-        let rest = word.strip_suffix('b').unwrap_or(word);
-        let short = rest.strip_suffix('i').unwrap_or(rest);
+        let rest = word.trim_suffix('b');
+        let short = rest.trim_suffix('i');
         let with_unit = UNITS.iter().find_map(|(name, unit)| Some((short.strip_suffix(name)?, *unit)));
         let (number, unit) = with_unit.unwrap_or((rest, 1));
         let bytes = scaled(number.trim_end(), unit).filter(|bytes| (1..=1 << 50).contains(bytes));

@@ -82,7 +82,7 @@ impl FromStr for Publish {
         let (address, host) = match rest.rsplit_once(':') {
             None => (None, rest),
             Some((address, host)) => {
-                let bare = address.strip_prefix('[').and_then(|a| a.strip_suffix(']')).unwrap_or(address);
+                let bare = address.strip_circumfix('[', ']').unwrap_or(address);
                 (Some(bare.parse().map_err(|_| form())?), host)
             }
         };

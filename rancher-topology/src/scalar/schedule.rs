@@ -199,8 +199,7 @@ impl FromStr for Schedule {
     fn from_str(text: &str) -> Result<Self, InvalidSchedule> {
         let written = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let (zone, fields) = split_zone(&written)?;
-        let is_nickname =
-            |name: &str| name[1..].eq_ignore_ascii_case(fields.strip_prefix('@').unwrap_or(fields));
+        let is_nickname = |name: &str| name[1..].eq_ignore_ascii_case(fields.trim_prefix('@'));
         let fields = NICKNAMES.iter().find(|(name, _)| is_nickname(name)).map_or(fields, |(_, own)| own);
         let refused = |problem: &str| InvalidSchedule {
             problem: format!("`{}` {problem}", written.escape_debug()),

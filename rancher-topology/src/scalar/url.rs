@@ -46,7 +46,7 @@ impl FromStr for HttpsUrl {
     fn from_str(word: &str) -> Result<Self, InvalidUrl> {
         let wrong = || InvalidUrl(word.to_owned());
         // A browser's address bar adds the slash.
-        let word = word.strip_suffix('/').unwrap_or(word);
+        let word = word.trim_suffix('/');
         let rest = word.strip_prefix("https://").ok_or_else(wrong)?;
         let (host, port) = rest.split_once(':').map_or((rest, None), |(host, port)| (host, Some(port)));
         let label = |label: &str| {

@@ -69,7 +69,7 @@ pub(super) fn plan(own: &Name, rows: &[Row], rules: BTreeMap<Peer, Services>, cr
         let all = Services::from(row.traffic);
         for (peer, _) in row.peers.iter().zip(&row.stays).filter(|(_, stays)| !**stays) {
             let meant = if matches!(peer, Peer::Group(name) if name == own) { &Peer::Itself } else { peer };
-            let wanted = left.get(meant).map(|left| left.intersection(&all)).unwrap_or_default();
+            let wanted = left.get(meant).map_or_default(|left| left.intersection(&all));
             if !wanted.is_empty() && (!row.is_fixed() || wanted == all) {
                 take(&mut left, meant, &wanted);
                 claims[at].push((peer.clone(), wanted));
@@ -96,7 +96,7 @@ pub(super) fn plan(own: &Name, rows: &[Row], rules: BTreeMap<Peer, Services>, cr
     for (at, (row, claims)) in rows.iter().zip(claims).enumerate() {
         let mut lines = pieces(claims).into_iter().map(|(traffic, peers)| row.line(traffic, peers));
         if row.is_fixed() {
-            let mut claimed: Vec<Peer> = lines.next().map(|line| line.peers).unwrap_or_default();
+            let mut claimed: Vec<Peer> = lines.next().map_or_default(|line| line.peers);
             let mut peers = row.peers.clone();
             let mut stays = row.stays.iter();
             // A duplicate peer is claimed only once.

@@ -236,14 +236,12 @@ impl Topology {
     fn routes_at(&self, balancer: LoadBalancerId, listener: &Listener, domain: &str) -> Vec<DomainRoute> {
         let route = |action, rule: Option<&ListenerRule>, group: Option<usize>| DomainRoute {
             domain: domain.to_owned(),
-            paths: rule.map(|rule| rule.paths.clone()).unwrap_or_default(),
+            paths: rule.map_or_default(|rule| rule.paths.clone()),
             balancer,
             port: listener.listen.port,
             action,
-            settings: rule.map(|rule| rule.settings.clone()).unwrap_or_default(),
-            servers: group
-                .map(|group| self.servers_of_group(&listener.target_groups[group]))
-                .unwrap_or_default(),
+            settings: rule.map_or_default(|rule| rule.settings.clone()),
+            servers: group.map_or_default(|group| self.servers_of_group(&listener.target_groups[group])),
             group,
         };
         let mut redirects = listener.host_redirects.iter();

@@ -345,7 +345,7 @@ impl Topology {
     /// Returns the default prefix for the names that must be unique in an AWS account: `staging-`, or nothing.
     #[must_use]
     pub fn name_prefix(&self) -> String {
-        self.environment.as_ref().map(|name| format!("{name}-")).unwrap_or_default()
+        self.environment.as_ref().map_or_default(|name| format!("{name}-"))
     }
 
     /// Returns the characters that the names of load balancers and databases leave for a prefix, with their locations.

@@ -23,8 +23,8 @@ impl Service {
     #[must_use]
     pub fn has_bash(&self) -> bool {
         let repository = Image::of(&self.image).repository;
-        let on_hub = repository.strip_prefix("docker.io/").unwrap_or(repository);
-        WITH_BASH.contains(&on_hub.strip_prefix("library/").unwrap_or(on_hub))
+        let on_hub = repository.trim_prefix("docker.io/");
+        WITH_BASH.contains(&on_hub.trim_prefix("library/"))
     }
 }
 

@@ -18,7 +18,7 @@ fn key(finding: &Diagnostic) -> Key {
 }
 
 pub(super) fn one(text: &str, environment: Option<&str>, validator: &Validator<'_>) -> Report {
-    let names = environment.map(|_| document::environments(text)).unwrap_or_default();
+    let names = environment.map_or_default(|_| document::environments(text));
     match names.iter().position(|name| Some(name.as_str()) == environment) {
         Some(position) => each(text, &names, validator).swap_remove(position),
         None => checked(text, environment, validator, &[]),

@@ -215,7 +215,7 @@ mod tests {
         let left = without(&[0, 512, 999]);
         assert_eq!(left, all.iter().copied().filter(|one| ![0, 512, 999].contains(one)).collect::<Vec<_>>());
         assert!(asked.get() < 60, "{}", asked.get());
-        assert!(without(&all).is_empty());
+        assert_eq!(without(&all), [0_usize; 0]);
         assert_eq!(largest(&all, |some| some.len() <= 3), [0, 1, 2], "the earlier ones first");
     }
 
@@ -240,7 +240,7 @@ title: *why
         let left: Vec<&str> =
             mended.harmful.iter().map(|at| mended.report.findings[*at].message.as_str()).collect();
         assert_eq!(left, ["`unused-rule` finds nothing here"]);
-        assert!(mended.unfit.is_empty());
+        assert_eq!(mended.unfit, [0_usize; 0]);
     }
 
     #[test]
@@ -270,7 +270,7 @@ nodes:
         assert_eq!(mended.applied, 2);
         let left: Vec<&str> = mended.unfit.iter().map(|at| mended.report.findings[*at].id).collect();
         assert_eq!(left, ["redundant-rule"]);
-        assert!(mended.harmful.is_empty());
+        assert_eq!(mended.harmful, [0_usize; 0]);
     }
 
     /// Builds a report with one finding for each replacement.

@@ -51,7 +51,7 @@ impl PortLists {
             };
             if finding.fix.as_ref().is_some_and(|fix| fix.edits.iter().any(is_shared)) {
                 finding.fix = None;
-                let first = finding.help.take().map(|help| format!("{help}; ")).unwrap_or_default();
+                let first = finding.help.take().map_or_default(|help| format!("{help}; "));
                 finding.help = Some(format!("{first}first move this port to a separate rule"));
             }
         }

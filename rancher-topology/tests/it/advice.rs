@@ -201,7 +201,7 @@ services:
 
     let unreadable = format!("{text}network: {{name: lan}}\n");
     assert_eq!(warnings(&unreadable), ["unpinned-image"]);
-    assert!(warnings(&(unreadable + "allow: {unpinned-image: a test}")).is_empty());
+    assert_eq!(warnings(&(unreadable + "allow: {unpinned-image: a test}")), [""; 0]);
 }
 
 #[test]

@@ -83,7 +83,7 @@ fn the_wiki_cluster_has_the_expected_findings() {
     let report = validate(AS_WRITTEN);
     assert_all_lints_ran(&report);
     assert_eq!(lines(AS_WRITTEN, &report.findings), FOUND, "{:#?}", report.findings);
-    assert!(report.allowed.is_empty());
+    assert_eq!(report.allowed, []);
 }
 
 #[test]

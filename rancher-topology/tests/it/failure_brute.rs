@@ -346,7 +346,7 @@ proptest! {
                 prop_assert!(answer.nodes.is_none());
             } else {
                 let nodes: Vec<String> = among.into_iter().filter(|own| own.starts_with('n')).collect();
-                let found = answer.nodes.as_ref().map(|found| reported(&simulation, found)).unwrap_or_default();
+                let found = answer.nodes.as_ref().map_or_default(|found| reported(&simulation, found));
                 prop_assert_eq!(found, small.smallest(&name, &nodes), "{} of {}", name, small.text());
             }
         }

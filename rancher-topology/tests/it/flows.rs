@@ -90,7 +90,7 @@ fn generated_groups_allow_only_declared_flows() {
     assert_eq!(names, ["server-nodes", "rancher-ext-lb", "rancher-ext-db"]);
     let database = &policy.groups[2];
     assert_eq!(database.inbound.len(), 1, "{:?}", database.inbound);
-    assert!(database.outbound.is_empty());
+    assert_eq!(database.outbound, []);
     assert_eq!(policy.groups[0].inbound.len(), 15);
 }
 

@@ -41,7 +41,7 @@ fn with(from: &str, to: &str) -> String {
 
 #[test]
 fn a_valid_file_has_no_errors() {
-    assert_eq!(errors(GOOD), [] as [&str; 0]);
+    assert_eq!(errors(GOOD), [""; 0]);
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn keys_of_other_tools_get_a_replacement() {
     let web = |line: &str| with("publish: [80:80]", line);
     let secret = errors(&web("environment: ['DATABASE_URL=postgres://shop:secret@db/shop']"));
     assert!(secret.len() == 1 && secret[0].contains("`${{ secret NAME url }}` in a URL"), "{secret:?}");
-    assert_eq!(errors(&web("environment: [DATABASE_URL: {secret: DATABASE_URL}]")), [] as [&str; 0]);
+    assert_eq!(errors(&web("environment: [DATABASE_URL: {secret: DATABASE_URL}]")), [""; 0]);
     let secret = errors(&web("environment: {spring.datasource.password: hunter2}"));
     assert!(
         secret[0].contains("`spring.datasource.password: {secret: SPRING_DATASOURCE_PASSWORD}`"),
@@ -166,7 +166,7 @@ fn keys_of_other_tools_get_a_replacement() {
     }
 
     for engine in ["Docker 29", "docker_29", "DOCKER-29"] {
-        assert_eq!(errors(&with("docker-27.3.1", engine)), [] as [&str; 0], "{engine}");
+        assert_eq!(errors(&with("docker-27.3.1", engine)), [""; 0], "{engine}");
     }
 }
 
@@ -178,7 +178,7 @@ fn lints_run_despite_an_unknown_key() {
         validate(&text).findings.iter().map(|one| one.id).collect()
     };
     let expected = lints(GOOD);
-    assert!(!expected.is_empty());
+    assert_ne!(expected, [""; 0]);
     for (from, to) in [
         ("count: 2", "cuont: 2"),
         ("security-groups:", "security-gruops:"),
@@ -254,7 +254,7 @@ fn allow_requires_a_reason() {
     }
     let nothing = errors(&with("publish: [80:80]", "allow: {single-instance: }"));
     assert!(nothing.len() == 1 && nothing[0].contains("expected a reason"), "{nothing:?}");
-    assert_eq!(errors(&with("publish: [80:80]", "allow: {single-instance: one will do}")), [] as [&str; 0]);
+    assert_eq!(errors(&with("publish: [80:80]", "allow: {single-instance: one will do}")), [""; 0]);
 }
 
 #[test]
@@ -286,7 +286,7 @@ fn invalid_health_checks_are_rejected() {
         probe("probe: {tcp: 0}"),
         ["10:68 wrong-value `0` is not a port: ports are 1 to 65535; write a TCP port from 1 to 65535"]
     );
-    assert_eq!(probe("probe: {tcp: 80}, unhealthy: 1, healthy: 1"), [] as [&str; 0]);
+    assert_eq!(probe("probe: {tcp: 80}, unhealthy: 1, healthy: 1"), [""; 0]);
 }
 
 #[test]
@@ -463,7 +463,7 @@ fn only_variables_with_plaintext_secrets_are_rejected() {
         "DATABASE_URL: 'mysql://shop:$DB_PASSWORD@db/shop'",
         "JDBC: 'jdbc:mysql://db/shop?password=${DB_PASSWORD}'",
     ] {
-        assert_eq!(errors(&variable(word)), [] as [&str; 0], "{word}");
+        assert_eq!(errors(&variable(word)), [""; 0], "{word}");
     }
 }
 
@@ -494,7 +494,7 @@ fn only_commands_with_plaintext_secrets_are_rejected() {
         "[app, --use-token=true]",
         "[sh, -c, \"mysql -p$PASSWORD shop\"]",
     ] {
-        assert_eq!(errors(&command(words)), [] as [&str; 0], "{words}");
+        assert_eq!(errors(&command(words)), [""; 0], "{words}");
     }
 }
 
@@ -504,7 +504,7 @@ fn image_names_follow_dockers_grammar() {
     for image in
         ["nginx", "nginx:1.27.2", "registry.example.com:5000/a/b_c:v1", "localhost/x", digest.as_str()]
     {
-        assert_eq!(errors(&with("nginx:1.27.2", &format!("'{image}'"))), [] as [&str; 0], "{image}");
+        assert_eq!(errors(&with("nginx:1.27.2", &format!("'{image}'"))), [""; 0], "{image}");
     }
     for image in ["", "Registry.example.com/JOBS::2", "UPPER", "a b", "nginx:", "nginx:-x", "/a", "a@b", "-x"]
     {

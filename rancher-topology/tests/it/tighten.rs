@@ -289,7 +289,7 @@ fn possibly_blocked_flow_is_unchanged() {
         .replace("placement: web, ", "placement: web, allow: {flow-not-admitted: Not yet}, ");
     let after = tightened(&allowed);
     assert_eq!(after.text, allowed);
-    assert!(after.missing.is_empty());
+    assert_eq!(after.missing, []);
 }
 
 #[test]
@@ -482,7 +482,7 @@ fn addresses_over_the_quota_become_networks_or_a_group() {
     let after = tightened(&text);
     assert!(after.after <= 60, "{}", after.after);
     assert!(!after.widened.is_empty());
-    assert!(after.crowded.is_empty());
+    assert_eq!(after.crowded, []);
     let wider = &after.widened[0];
     assert_eq!(wider.exact, 50);
     assert!(!wider.others.is_empty());

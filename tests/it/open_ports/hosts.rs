@@ -151,7 +151,7 @@ fn the_exit_code_answers_a_narrow_question() {
     }
     assert_eq!(open(&host("calico"), &[]).code, Some(5));
     let for_containers = input(&[&format!("-i docker0 {SSH}")]) + ADDRESSES;
-    assert!(rows(&for_containers, &[]).is_empty());
+    assert_eq!(rows(&for_containers, &[]), [""; 0]);
     assert_eq!(rows(&for_containers, &["--from", "172.17.0.2"]), ["22/tcp 172.17.0.2 > host"]);
 }
 

@@ -24,7 +24,7 @@ pub(super) fn found(text: &str, id: &str) -> Vec<Diagnostic> {
 pub(super) fn says(text: &str, id: &str, expected: &str) {
     let own = found(text, id);
     let said = |one: &Diagnostic| format!("{} {:?} {}", one.message, one.why, one.help.as_ref().unwrap());
-    let words = own.first().map(said).unwrap_or_default();
+    let words = own.first().map_or_default(said);
     assert!(own.len() == usize::from(!expected.is_empty()) && words.contains(expected), "{text}{own:#?}");
     let Some(fix) = own.first().and_then(|one| one.fix.as_ref()) else { return };
     let fixed = Editor::new(text).unwrap().apply(&[fix]).unwrap();

@@ -157,7 +157,7 @@ fn nodes_and_processes_get_their_limits() {
     assert!(of_node(&named, "sysctl.conf").contains("vm.max_map_count = 1048576"));
     let compose = of_node(&named, "compose.yaml");
     assert!(compose.contains("memlock") && !compose.contains("nofile"), "{compose}");
-    assert!(topology(&named).pools[1].sysctls.is_empty());
+    assert_eq!(topology(&named).pools[1].sysctls, []);
     for (keys, expected) in [
         ("run: /bin/kafka", "100000:524288"),
         ("run: /bin/kafka, ulimits: {nofile: 2000}", "2000"),

@@ -126,7 +126,7 @@ fn suffer(shop: &mut Shop, disaster: Disaster, roles: &[String], random: &mut Rn
             let status = shop.cluster.ends_with(1, "status");
             assert_says(&status, &format!("Start db on {synchronous} to keep them"));
             assert_says(&status, "--accept lost-writes");
-            assert!(shop.customer.times_since(start + Duration::from_secs(3), "").is_empty());
+            assert_eq!(shop.customer.times_since(start + Duration::from_secs(3), ""), []);
             shop.cluster.on(synchronous);
         }
         Disaster::MemberFromSnapshot => {

@@ -17,7 +17,7 @@ fn add_base_image(lab: &Lab) {
         r#"mkdir /tmp/base && cd /tmp/base && cp -a {node}/usr {packages}/cache . &&
         printf '%s\n' 'FROM lab/servers:1' 'COPY . /' 'RUN useradd node' \
             "ENV npm_config_offline=true npm_config_cache=/cache npm_config_registry=$(cat {packages}/registry)" |
-            docker build -q -t node:22-slim -f - ."#
+            docker build -q -t node:26-slim -f - ."#
     );
     lab.cluster.run(BUILDER, &commands);
 }

@@ -86,7 +86,7 @@ fn socket_io() {
     run(program("cp").arg("-a").args(["node/usr", "socket-io/cache"].map(installed)).arg(context.path()));
     let registry = fs::read_to_string(installed("socket-io/registry")).unwrap();
     let settings = format!("npm_config_offline=true npm_config_cache=/cache npm_config_registry={registry}");
-    laptop.build("node:22-slim", &format!("COPY . /\nRUN useradd node\nENV {settings}"), context.path());
+    laptop.build("node:26-slim", &format!("COPY . /\nRUN useradd node\nENV {settings}"), context.path());
     let directions = laptop.ends_with(0, "trial up");
     assert_says(&laptop.page(&directions), "<title>Chat");
 

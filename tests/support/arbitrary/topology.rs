@@ -174,8 +174,8 @@ impl Builder {
         for (position, name) in self.pools.iter().enumerate() {
             let first = 10 + 40 * position;
             let mut addresses = Map::new();
-            for n in 0..=tape.pick(self.subnets.len()) {
-                addresses.insert(self.subnets[n].clone(), json!(format!("10.1.{n}.{first}")));
+            for (n, subnet) in self.subnets[..=tape.pick(self.subnets.len())].iter().enumerate() {
+                addresses.insert(subnet.clone(), json!(format!("10.1.{n}.{first}")));
             }
             let mut pool = json!({
                 "first-address": addresses,

@@ -155,7 +155,7 @@ pub(super) fn mesh_of(topology: &Topology, thing: Thing) -> Option<MeshId> {
 }
 
 fn remarks(topology: &Topology, outcome: &Outcome) -> Vec<rancher_topology::rancher::Remark> {
-    topology.rancher_1.as_ref().map(|rancher| rancher.remarks(topology, outcome)).unwrap_or_default()
+    topology.rancher_1.as_ref().map_or_default(|rancher| rancher.remarks(topology, outcome))
 }
 
 /// The container counts of a service or a mesh.

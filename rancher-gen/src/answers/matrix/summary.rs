@@ -78,7 +78,7 @@ fn is_unassigned(topology: &Topology, matrix: &Matrix, opening: &Opening) -> boo
 
 /// Returns a short name for a class. Fragmented addresses are named after the smallest network that contains them.
 fn label(topology: &Topology, members: &[ReachEndpoint]) -> String {
-    let networks = addresses(&members[0]).map(Endpoints::as_networks).unwrap_or_default();
+    let networks = addresses(&members[0]).map_or_default(Endpoints::as_networks);
     if let [first, _, .., last] = networks.as_slice()
         && members[0].externals(topology).is_empty()
     {

@@ -46,7 +46,7 @@ pub(super) fn responses(routes: &[DomainRoute]) -> Vec<String> {
 }
 
 pub(super) fn reason(analysis: &Analysis<'_>, alike: &Alike) -> String {
-    let because = alike.ways.first().map(|way| because(analysis, way)).unwrap_or_default();
+    let because = alike.ways.first().map_or_default(|way| because(analysis, way));
     let mut open = alike.ways.iter().filter(|way| way.verdict != Verdict::No);
     let is_indirect = alike.verdict == Verdict::Yes && open.all(|way| matches!(way.via, Via::Balanced(..)));
     if is_indirect { format!("only {because}") } else { because }

@@ -140,7 +140,7 @@ fn nodes(old: &Topology, new: &Topology, found: &ResourceChanges, terraform: &st
             continue;
         }
         let (node, address) = (&name.node, address_of(&change.resource));
-        let own = balancers.get(node).map(Vec::as_slice).unwrap_or_default();
+        let own = balancers.get(node).map_or_default(Vec::as_slice);
         registers |= !own.is_empty();
         let region = new.region().unwrap_or_default();
         let elb = |classic: &str, v2: &str| -> Vec<String> {

@@ -37,7 +37,7 @@ pub(super) fn printed(change: &DescribedChange) -> AffectedResource {
     AffectedResource {
         kind: change.kind,
         name: change.name.clone(),
-        address: change.address.as_ref().map(described_address).unwrap_or_default(),
+        address: change.address.as_ref().map_or_default(described_address),
         effect: words::effect(change.effect),
         reason: change.reason.clone(),
         lost_data: Vec::new(),

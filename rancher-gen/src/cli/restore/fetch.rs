@@ -63,13 +63,8 @@ fn host_with_dumps(topology: &Topology, service: &str, skip: &[String]) -> Resul
 fn choose(cluster: &Cluster<'_>, version: &Version, args: &Args) -> Result<Backup, Failure> {
     let mut options = args.common.options();
     (options.restore, options.backups, options.dry_run) = (args.services.clone(), args.backup.clone(), true);
-    options.folder = args
-        .common
-        .input
-        .file()
-        .and_then(Path::parent)
-        .map(|folder| Path::new(".").join(folder))
-        .unwrap_or_default();
+    options.folder =
+        args.common.input.file().and_then(Path::parent).map_or_default(|folder| Path::new(".").join(folder));
     let plan = cluster.deploy(version, &Secrets::default(), &options, |_| Ok(false))?.plan;
     if let Some(chosen) = plan.backups.iter().find(|backup| backup.is_chosen) {
         return Ok(chosen.clone());

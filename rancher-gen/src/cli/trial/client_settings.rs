@@ -67,7 +67,7 @@ pub(super) fn directions(trial: &Trial, topology: &Topology) -> Result<String, F
     }
     text += &view_of_strangers(trial, &sites);
     let (file, ssh) = (&trial.file, path("ssh"));
-    let address = topology.nodes.first().map(|node| node.address.to_string()).unwrap_or_default();
+    let address = topology.nodes.first().map_or_default(|node| node.address.to_string());
     let _ = write!(
         text,
         "\nNext:\n  rancher-gen status {file}\n  ssh -F {ssh} {address}\n  rancher-gen trial drill {file}\n  rancher-gen trial down {file}\n"

@@ -65,7 +65,7 @@ fn storage(repository: &str) -> Vec<Server> {
     );
     let mut hosts = vec![host.clone()];
     // restic's client turns to these names of AWS, and takes us-east-1 for a bucket that states no region.
-    if let Some(region) = host.strip_prefix("s3.").and_then(|rest| rest.strip_suffix("amazonaws.com")) {
+    if let Some(region) = host.strip_circumfix("s3.", "amazonaws.com") {
         for region in [region, "us-east-1."].into_iter().filter(|region| !region.is_empty()) {
             hosts.push(format!("s3.dualstack.{region}amazonaws.com"));
         }

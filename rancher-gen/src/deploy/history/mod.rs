@@ -336,10 +336,7 @@ impl History {
 fn a_rollback_goes_to_the_version_that_was_healthy_last() {
     let [one, two, three] = ["1", "2", "3"].map(|text| Record::of(text.to_owned()));
     let goal = |history: &History, running: &[&Record]| {
-        history
-            .before(running.iter().copied().map(Some))
-            .map(|record| record.topology.clone())
-            .unwrap_or_default()
+        history.before(running.iter().copied().map(Some)).map_or_default(|record| record.topology.clone())
     };
     let healthy = History::default().with(&one, false).started(None).with(&two, false);
     assert_eq!(goal(&healthy, &[&two, &two]), "1");

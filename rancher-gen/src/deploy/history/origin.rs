@@ -56,7 +56,7 @@ fn actor_in_ci() -> Option<String> {
 
 /// Returns the name that a program prints.
 fn name_from(program: &str, option: &str) -> String {
-    let text = Command::new(program).arg(option).output().map(|output| output.stdout).unwrap_or_default();
+    let text = Command::new(program).arg(option).output().map_or_default(|output| output.stdout);
     let name = String::from_utf8_lossy(&text).replace(char::is_control, "");
     if name.is_empty() { "unknown".to_owned() } else { name }
 }

@@ -37,7 +37,7 @@ impl PointInTime {
 }
 
 /// The start of the year 10000, which has no text in RFC 3339.
-const END_OF_TIME: Duration = Duration::from_secs(253_402_300_800);
+const END_OF_TIME: Duration = Duration::from_hours(70_389_528);
 
 impl FromStr for PointInTime {
     type Err = Error;

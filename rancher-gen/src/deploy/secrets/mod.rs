@@ -258,7 +258,7 @@ fn assignments(text: &str) -> Entries {
             });
             entries.push((number, entry));
         }
-        let after = after.strip_prefix('\n').unwrap_or(after);
+        let after = after.trim_prefix('\n');
         number += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }

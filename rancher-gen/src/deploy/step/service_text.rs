@@ -50,7 +50,7 @@ pub(super) fn version_of(ServiceChange { effect, old, new, build, .. }: &Service
         }
         (Some(old), Some(new)) if old != new => format!(" ({old} -> {new})"),
         (_, Some(new)) if *effect == Effect::Start && build.is_none() => format!(" ({})", split_image(new).1),
-        _ => build.as_deref().map(|id| format!(" (build {})", short(id))).unwrap_or_default(),
+        _ => build.as_deref().map_or_default(|id| format!(" (build {})", short(id))),
     }
 }
 

@@ -236,7 +236,7 @@ fn report_downgrade(context: &StepContext<'_>, node: NodeId, downgrade: &Downgra
 
 /// Returns the sentence that follows a reason, if it has a remedy.
 pub(in crate::deploy) fn advice_against(reason: ReplacementReason) -> String {
-    reason.remedy().map(|remedy| format!(". To avoid that, {remedy}")).unwrap_or_default()
+    reason.remedy().map_or_default(|remedy| format!(". To avoid that, {remedy}"))
 }
 
 fn follow(

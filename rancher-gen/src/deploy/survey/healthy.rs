@@ -167,12 +167,12 @@ impl HealthyCluster<'_> {
         let new = &self.version.topology;
         let old_node = self.node_at(new[node].machine_address);
         let folders = NodeFolders {
-            old: old_node.map(|old_node| self.old_folder(old_node)).unwrap_or_default(),
+            old: old_node.map_or_default(|old_node| self.old_folder(old_node)),
             new: self.new_folder(node),
         };
         let differing = folders.differing_names();
 
-        let mut state = old_node.map(|old_node| self.state(old_node)).unwrap_or_default();
+        let mut state = old_node.map_or_default(|old_node| self.state(old_node));
         state.kubernetes.has_charts = !differing.iter().any(|name| name.starts_with("charts/"));
 
         let firewall = old_node.is_none() || changes.is_some_and(|changes| changes.firewall);

@@ -174,7 +174,7 @@ fn number_secret_digests(machines: &mut [Machine]) {
 }
 
 fn parse(text: &str) -> Result<SurveyFile, Error> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = text.trim_prefix('\u{feff}');
     // The format comes first, because another one can have other keys.
     let FileHeader { format } = serde_json::from_str(text)
         .map_err(|error| invalid(error).and("to get such a file, run a command with --save-survey FILE"))?;
@@ -213,7 +213,7 @@ fn check_request(topology: &Topology, request: &Request, options: &Options) -> R
         | Request::Uninstall => {}
     }
     // The planner reads these from the request, and `check` from the options.
-    let source = request.restore().map(|restore| restore.source.clone()).unwrap_or_default();
+    let source = request.restore().map_or_default(|restore| restore.source.clone());
     let restore = request.restored_services().to_vec();
     let operation = request.kubernetes_operation().cloned();
     Options { restore, source, operation, ..options.clone() }.check(topology)

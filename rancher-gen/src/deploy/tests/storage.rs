@@ -69,7 +69,7 @@ fn a_deployment_to_a_reset_server_begins_a_term_above_the_later_backups() {
         // The second run reads the terms from the nodes, and finds nothing more to do.
         let outcome = run(&nodes, &version, &options()).0;
         assert_eq!(outcome.history.backup_terms["db"].to_string().replace(&cluster, "own"), expected);
-        assert!(outcome.schedule.plan.warnings.is_empty());
+        assert_eq!(outcome.schedule.plan.warnings, [""; 0]);
     }
 }
 

@@ -194,7 +194,7 @@ impl Loader<'_> {
         let folder = path.as_deref().map_or(folder, |path| split(path).0);
         if let Some(path) = path.as_ref().filter(|path| !self.bases.contains_key(*path)) {
             let parsed = self.parse(&joined(self.folder, path), extends.place);
-            let mut base = parsed.map(|own| own.value(&mut self.variables, self.files)).unwrap_or_default();
+            let mut base = parsed.map_or_default(|own| own.value(&mut self.variables, self.files));
             forms::unfold(&mut base, folder, self.files);
             self.bases.insert(path.clone(), base);
         }
@@ -344,7 +344,7 @@ impl Loader<'_> {
                 }
             }
             if !all.is_empty() {
-                all.extend(service.take(key).map_mut().map(std::mem::take).unwrap_or_default());
+                all.extend(service.take(key).map_mut().map_or_default(std::mem::take));
                 service.set(key, service.with(all));
             }
         }

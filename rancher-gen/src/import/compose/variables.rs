@@ -67,7 +67,7 @@ impl Variables {
                 &rest[name.len()..]
             } else {
                 to.out.push('$');
-                rest.strip_prefix('$').unwrap_or(rest)
+                rest.trim_prefix('$')
             };
         }
         to.out.push_str(text);

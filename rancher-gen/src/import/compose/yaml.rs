@@ -191,7 +191,7 @@ fn as_go_prints(text: &str) -> Option<String> {
     let digits = text
         .starts_with(|sign: char| sign.is_ascii_digit() || "+-.".contains(sign))
         .then(|| text.replace('_', ""))?;
-    let bare = digits.strip_prefix(['+', '-']).unwrap_or(&digits).to_ascii_lowercase();
+    let bare = digits.trim_prefix(['+', '-']).to_ascii_lowercase();
     let prefixes = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)];
     let whole = prefixes.iter().find_map(|(prefix, radix)| {
         u64::from_str_radix(bare.strip_prefix(prefix).filter(|rest| !rest.starts_with('+'))?, *radix)

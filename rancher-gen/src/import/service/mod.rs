@@ -436,7 +436,7 @@ impl Converter<'_> {
         let (old, resources) = (service.old, &service.old["deploy"]["resources"]);
         let number = |key: &str| old[key].word().parse::<f64>().ok().filter(|number| *number > 0.0);
         let quota = number("cpu_quota").map(|quota| quota / number("cpu_period").unwrap_or(100_000.0));
-        let quota = quota.map(|cpus| old["cpu_quota"].with(format!("{cpus:.3}"))).unwrap_or_default();
+        let quota = quota.map_or_default(|cpus| old["cpu_quota"].with(format!("{cpus:.3}")));
         let of_deploy = LIMIT_KEYS
             .map(|(path, key)| (key, path.split('.').fold(&old["deploy"], |value, part| &value[part])));
         for (key, value) in [("cpus", &quota)].into_iter().chain(of_deploy) {

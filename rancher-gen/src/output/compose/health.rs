@@ -54,7 +54,7 @@ pub(super) fn arguments(
 /// Fails if the HTTP path cannot be quoted for a shell.
 pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
     let header = |before: &str, after: &str| {
-        health.host.as_ref().map(|host| format!("{before}Host: {host}{after}")).unwrap_or_default()
+        health.host.as_ref().map_or_default(|host| format!("{before}Host: {host}{after}"))
     };
     Ok(match &health.probe {
         Probe::Command { .. } => {

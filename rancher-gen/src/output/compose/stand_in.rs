@@ -48,8 +48,7 @@ fn settings(topology: &Topology, service: &Service) -> String {
         balancers.map(|own| own.drain_timeout.milliseconds.div_ceil(1_000)).max().unwrap_or(DRAIN_TIME);
     let mut text = format!("drain {drain}\nstop {}\n", grace_seconds(service));
     for own in switched_ports(service) {
-        let address =
-            own.address.filter(|own| !own.is_unspecified()).map(|own| format!(" {own}")).unwrap_or_default();
+        let address = own.address.filter(|own| !own.is_unspecified()).map_or_default(|own| format!(" {own}"));
         let _ = writeln!(text, "port {} {}{address}", own.host.first(), own.container.first());
     }
     text

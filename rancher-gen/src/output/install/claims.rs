@@ -64,8 +64,7 @@ impl Claims {
         let is_on_host = matches!(topology.namespace_of(instance), Namespace::Node(_));
         let listened = service.listen.iter().filter(|own| is_on_host && own.protocol != Protocol::Ip);
         for (Ports { protocol, range }, address) in published.chain(listened.map(|ports| (*ports, None))) {
-            let address =
-                address.filter(|own| !own.is_unspecified()).map(|own| format!(" {own}")).unwrap_or_default();
+            let address = address.filter(|own| !own.is_unspecified()).map_or_default(|own| format!(" {own}"));
             self.ports.push(format!("{name} {protocol} {} {}{address}", range.first(), range.last()));
         }
 

@@ -126,10 +126,7 @@ fn active(topology: &Topology, node: NodeId) -> Vec<String> {
             ActiveCheck::Address(address) => Some(format!("{name} {address}")),
             ActiveCheck::Port(port, path) => {
                 let host = active_host(topology, *one, port).filter(|_| !path.is_empty());
-                Some(format!(
-                    "{name} {port} {path}{}",
-                    host.map(|host| format!(" {host}")).unwrap_or_default()
-                ))
+                Some(format!("{name} {port} {path}{}", host.map_or_default(|host| format!(" {host}"))))
             }
             ActiveCheck::Command(command) => Some(format!("{name} command {command}")),
             _ => None,

@@ -144,7 +144,7 @@ fn row(topology: &Topology, attempt: Attempt) -> Row {
         Expected::Answer(Some(question)) if question.is_certain => ("answer", Some(question)),
         Expected::Answer(question) => ("port", question),
     };
-    let (ask, answer) = question.map(|question| (question.ask, question.answer)).unwrap_or_default();
+    let (ask, answer) = question.map_or_default(|question| (question.ask, question.answer));
     let balancer = attempt.balancer.and_then(|id| topology[id].haproxy.as_ref());
     let instances = topology.containers_on(attempt.node);
     let mut second_ports = instances.filter_map(|instance| topology[topology[instance].service].second_port);

@@ -247,7 +247,7 @@ fn container(topology: &Topology, id: ServiceId, out: &mut Rendering) -> Result<
     Ok(Row {
         key: service.role.to_string(),
         image: service.image.clone(),
-        command: first.map(|first| topology.command_of(first)).unwrap_or_default(),
+        command: first.map_or_default(|first| topology.command_of(first)),
         ports: service.publish.iter().map(ToString::to_string).collect(),
         links: links(topology, service),
         environment: environment(topology, service, out)?,

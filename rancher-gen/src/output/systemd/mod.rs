@@ -288,7 +288,7 @@ fn unit(
         assets: if stack.has_assets(topology) { Some("/etc/rancher-gen/assets.sh") } else { None },
         stop_timeout: stack.stop_timeout(topology),
         waiting: waiting.transpose()?,
-        first: order.map(|order| order.first).unwrap_or_default(),
+        first: order.map_or_default(|order| order.first),
         owners: stack.owners.iter().map(|owner| topology.container_name(*owner).to_string()).collect(),
         in_place,
         containers: containers(stack),

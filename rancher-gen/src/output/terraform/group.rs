@@ -160,7 +160,7 @@ fn row(cx: &Context<'_>, key: Raw, traffic: Traffic, peer: RulePeer, rules: &[&E
 }
 
 fn purpose(rule: &EffectiveRule) -> String {
-    let mut text = rule.purpose.as_ref().map(ToString::to_string).unwrap_or_default();
+    let mut text = rule.purpose.as_ref().map_or_default(ToString::to_string);
     let notes = [(rule.optional, "optional"), (rule.origin != Origin::Stated, "assumed")];
     let notes: Vec<&str> = notes.into_iter().filter(|(is, _)| *is).map(|(_, word)| word).collect();
     if text.is_empty() && notes.is_empty() {

@@ -43,7 +43,7 @@ pub(super) fn variable(name: &Name) -> Raw {
 
 /// The address of a resource, or of one of its instances. Keys consist of names, ports and networks, and need no escapes.
 pub(super) fn address(resource: &str, name: &Name, key: Option<&str>) -> String {
-    let key = key.map(|key| format!("[\"{key}\"]")).unwrap_or_default();
+    let key = key.map_or_default(|key| format!("[\"{key}\"]"));
     format!("{resource}.{}{key}", text(name))
 }
 

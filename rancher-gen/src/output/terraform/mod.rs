@@ -303,7 +303,7 @@ fn subnets(topology: &Topology) -> Result<Vec<SubnetRow>, Unquotable> {
             name: subnet.name.to_string(),
             id: subnet.id.as_ref().map(ToString::to_string),
             cidr: subnet.cidr.to_string(),
-            zone: subnet.zone.as_ref().map(ToString::to_string).unwrap_or_default(),
+            zone: subnet.zone.as_ref().map_or_default(ToString::to_string),
             tags: title.into_iter().chain(assumed).collect(),
         }
     };

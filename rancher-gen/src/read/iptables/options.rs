@@ -231,8 +231,7 @@ impl Options {
     /// `getopt` tries all loaded modules.
     fn of_protocol(&mut self, given: Given) {
         let protocol = self.own.iter().find(|own| matches!(own.name.as_str(), "-p" | "--protocol"));
-        let protocol =
-            protocol.and_then(|own| own.values.first()).map(|word| module_of(word)).unwrap_or_default();
+        let protocol = protocol.and_then(|own| own.values.first()).map_or_default(|word| module_of(word));
         let is_named = |(name, _): &&mut (String, Vec<Given>)| PROTOCOLS.contains(&name.as_str());
         match self.modules.iter_mut().rfind(is_named) {
             Some((_, of_module)) => of_module.push(given),

@@ -177,7 +177,7 @@ impl Written<'_> {
 
     fn protocol(&self) -> String {
         let given = self.options.own.iter().find(|own| matches!(own.name.as_str(), "-p" | "--protocol"));
-        given.and_then(Given::value).map(|word| module_of(&word.to_ascii_lowercase())).unwrap_or_default()
+        given.and_then(Given::value).map_or_default(|word| module_of(&word.to_ascii_lowercase()))
     }
 
     fn has_ports(&self) -> bool {

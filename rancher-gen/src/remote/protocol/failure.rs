@@ -82,7 +82,7 @@ impl Problem {
 
 /// Returns the `result` line of a script that has succeeded.
 pub(in crate::remote) fn read_result(output: &Output) -> Result<Value, Problem> {
-    let lines = output.stderr.lines().map(|line| line.strip_prefix("install.sh: ").unwrap_or(line));
+    let lines = output.stderr.lines().map(|line| line.trim_prefix("install.sh: "));
     let message = lines.collect::<Vec<_>>().join("\n");
     let last_line = output.stdout.lines().next_back().unwrap_or_default();
     let Some(json) = last_line.strip_prefix("result ") else {

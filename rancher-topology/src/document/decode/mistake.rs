@@ -178,7 +178,7 @@ impl Mistake {
                 let error =
                     Diagnostic::error("wrong-value", refused.clone(), span).help(format!("write {expected}"));
                 // If the help is a single value in backticks, suggest it as the replacement.
-                let value = expected.strip_prefix('`').and_then(|rest| rest.strip_suffix('`'));
+                let value = expected.strip_circumfix('`', '`');
                 match value.filter(|value| is_scalar && !value.contains('`')) {
                     Some(value) => error.suggest(vec![Edit::Replace { span, text: value.to_owned() }]),
                     None => error,

@@ -252,7 +252,7 @@ impl Forms<'_> {
 
     /// Returns the container's side of the ports under a key.
     fn ports_under(&self, service: NodeId, keys: &[&str]) -> IndexSet<Ports> {
-        let items = self.find(service, keys).map(|(_, value)| self.items(value)).unwrap_or_default();
+        let items = self.find(service, keys).map_or_default(|(_, value)| self.items(value));
         let texts =
             items.into_iter().filter_map(|item| self.text(item).or_else(|| self.field(item, "target")));
         texts.filter_map(|text| text.trim().rsplit(':').next()?.parse().ok()).collect()

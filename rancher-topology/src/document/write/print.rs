@@ -197,7 +197,7 @@ fn inline(value: &Value, room: usize) -> Option<String> {
 
 /// Returns whether a text has several lines, and `|` can hold it without further indicators.
 fn suits_a_block(text: &str) -> bool {
-    let body = text.strip_suffix('\n').unwrap_or(text);
+    let body = text.trim_suffix('\n');
     body.contains('\n')
         && !body.starts_with(char::is_whitespace)
         && !body.ends_with(char::is_whitespace)

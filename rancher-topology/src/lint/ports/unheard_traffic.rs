@@ -560,7 +560,7 @@ mod tests {
             assert_eq!(found[0].help.as_deref(), Some(help));
             assert!(found[0].fix.is_none());
         }
-        assert!(findings(&to("listen: [3000, 22], publish: '2222:22'", "'api:22'")).is_empty());
+        assert_eq!(findings(&to("listen: [3000, 22], publish: '2222:22'", "'api:22'")), []);
     }
 
     #[test]

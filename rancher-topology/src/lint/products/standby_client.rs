@@ -102,7 +102,7 @@ fn names(topology: &Topology, client: &Service, server: ServiceId, name: &str) -
 
 fn remedy(topology: &Topology, server: ServiceId) -> String {
     let list = |service: &Service| {
-        let port = service.client_ports().next().map(|ports| format!(":{}", ports.range)).unwrap_or_default();
+        let port = service.client_ports().next().map_or_default(|ports| format!(":{}", ports.range));
         format!("`${{{{ members {} \"{{address}}{port}\" }}}}`", service.name)
     };
     if let Some(directory) = directory_of(topology, server) {

@@ -384,7 +384,7 @@ nodes:
         assert_eq!(one.id, "flow-not-admitted");
         assert_eq!(one.help.as_deref(), Some("write `2379:2379` and `2380:2380`"));
         let fixed = text.replace("'2379:2380', '2380:2379'", "'2379:2379', '2380:2380'");
-        assert!(validate(&fixed).findings.is_empty());
+        assert_eq!(validate(&fixed).findings, []);
     }
 
     #[test]

@@ -221,7 +221,7 @@ impl<'a> Written<'a> {
 
 /// Formats a rule: `2181/tcp from 0.0.0.0/0`.
 pub(crate) fn words(rule: &StatedRule, written: &Written<'_>) -> String {
-    in_words(rule, &written.peer(rule).map(|peer| peer.value.to_string()).unwrap_or_default())
+    in_words(rule, &written.peer(rule).map_or_default(|peer| peer.value.to_string()))
 }
 
 fn in_words(rule: &StatedRule, peers: &str) -> String {

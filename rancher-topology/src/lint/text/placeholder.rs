@@ -33,7 +33,7 @@ const LONGEST: usize = 200;
 
 /// Returns the placeholders of a text, except in password hashes and in the references of this program.
 pub(super) fn placeholders(text: &str) -> Vec<Placeholder<'_>> {
-    if let Some(command) = text.strip_prefix('`').and_then(|rest| rest.strip_suffix('`'))
+    if let Some(command) = text.strip_circumfix('`', '`')
         && is_command(command)
     {
         return vec![Placeholder { range: 0..text.len(), form: Form::Command(command), is_doubled: false }];
@@ -118,7 +118,7 @@ pub(super) fn hash(before: &str, rest: &str) -> Option<usize> {
         "apr1", "argon2", "bcrypt", "gy$", "md5", "pbkdf2", "scrypt", "sha1$", "y$", "A$0", "H$", "P$", "S$",
     ];
     let body = rest.strip_prefix('$')?;
-    let body = body.strip_prefix('$').unwrap_or(body);
+    let body = body.trim_prefix('$');
     let is_number =
         matches!(body.as_bytes(), [b'1'..=b'9', b'$', ..] | [b'2', b'a' | b'b' | b'x' | b'y', b'$', ..]);
     let follows_scheme = ["SHA-256", "SHA-1", "_sha256", "_sha1", "argon2", "bcrypt"];

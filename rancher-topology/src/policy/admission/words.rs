@@ -90,7 +90,7 @@ pub(super) fn meaning<'a>(
                 return Endpoints::networks(space.topology[id].networks());
             }
             let named = space.policy.group_refs().find(|group| space.policy[*group].name == *name);
-            named.map(|group| space.peer(direction, RulePeer::Group(group))).unwrap_or_default()
+            named.map_or_default(|group| space.peer(direction, RulePeer::Group(group)))
         }
     }))
 }

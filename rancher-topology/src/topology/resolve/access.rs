@@ -88,7 +88,7 @@ impl Resolver<'_> {
             }
         }
         let [log_groups, new_log_groups] =
-            enabled(spec.logs.as_ref()).map(|span| self.log_groups(topology, id, span)).unwrap_or_default();
+            enabled(spec.logs.as_ref()).map_or_default(|span| self.log_groups(topology, id, span));
         Access {
             log_groups,
             new_log_groups,

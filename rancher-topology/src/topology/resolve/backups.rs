@@ -189,7 +189,7 @@ impl<'d> Resolver<'d> {
         let Some(section) = &document.backups else { return };
         // A renamed cluster keeps its backups.
         let cluster = document.renamed_from.first().unwrap_or(&document.name).as_str();
-        let environment = topology.environment.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
+        let environment = topology.environment.as_ref().map_or_default(|name| format!(".{name}"));
         let folder = format!("{}/{cluster}{environment}", section.to.for_restic(topology.region()));
         let mut services = Vec::new();
         for (service, backup, method) in methods {

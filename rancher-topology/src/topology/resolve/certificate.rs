@@ -45,7 +45,7 @@ impl Resolver<'_> {
             (1..=63).contains(&label.len())
                 && label.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
         };
-        let host = name.strip_prefix("*.").unwrap_or(&name);
+        let host = name.trim_prefix("*.");
         if name.len() <= 253 && host.split('.').all(is_label) && host.contains(char::is_alphabetic) {
             return Some(name);
         }

@@ -57,12 +57,8 @@ impl Resolver<'_> {
                 observed_address: spec.observed_address.as_ref().map(|address| address.value),
                 create_as,
                 subnets: super::vpc::database_subnets(own, subnets, is_cache),
-                groups: spec.groups.as_ref().map(|names| self.group_list(names)).unwrap_or_default(),
-                attached_groups: spec
-                    .groups
-                    .as_ref()
-                    .map(|names| self.attached_groups(names))
-                    .unwrap_or_default(),
+                groups: spec.groups.as_ref().map_or_default(|names| self.group_list(names)),
+                attached_groups: spec.groups.as_ref().map_or_default(|names| self.attached_groups(names)),
                 instance_type: Known::or(
                     spec.instance_type.as_ref().map(|kind| kind.value.clone()),
                     || Name::literal(if is_cache { "cache.t4g.small" } else { "db.t3.medium" }),

@@ -115,12 +115,8 @@ impl Resolver<'_> {
                 targets,
                 listeners,
                 subnets: super::vpc::balancer_subnets(own, subnets, spec),
-                groups: spec.groups.as_ref().map(|names| self.group_list(names)).unwrap_or_default(),
-                attached_groups: spec
-                    .groups
-                    .as_ref()
-                    .map(|names| self.attached_groups(names))
-                    .unwrap_or_default(),
+                groups: spec.groups.as_ref().map_or_default(|names| self.group_list(names)),
+                attached_groups: spec.groups.as_ref().map_or_default(|names| self.attached_groups(names)),
                 scheme: Known::or(
                     spec.scheme.as_ref().map(|scheme| scheme.value),
                     || Scheme::InternetFacing,

@@ -255,7 +255,7 @@ impl Resolver<'_> {
         else {
             return;
         };
-        let range = Some(subnet.cidr).filter(|_| !topology.network.is_derived());
+        let range = (!topology.network.is_derived()).then_some(subnet.cidr);
         let help = format!(
             "choose a free address in {}",
             range.map_or("the subnet of the nodes".to_owned(), |own| own.to_string())

@@ -113,7 +113,7 @@ impl Resolver<'_> {
 
     fn unit(&mut self, unit: &Spanned<String>) -> String {
         let name = unit.trim();
-        let name = name.strip_suffix(".service").unwrap_or(name);
+        let name = name.trim_suffix(".service");
         let is_other = name.rsplit_once('.').is_some_and(|(_, kind)| OTHER_UNITS.contains(&kind));
         if !is_word(name, "_.@-") || name.ends_with('@') || name.matches('@').count() > 1 || is_other {
             self.invalid(

@@ -179,8 +179,8 @@ fn qualifier<T>(word: &str, selection: &Selection<T>, describe: impl Fn(&T) -> S
 fn backend(backend: &Backend) -> String {
     match backend {
         Backend::Host { ports, process } => {
-            let port = ports.map(|ports| format!(":{}", words::range(&ports))).unwrap_or_default();
-            let process = process.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+            let port = ports.map_or_default(|ports| format!(":{}", words::range(&ports)));
+            let process = process.as_ref().map_or_default(|name| format!(" ({name})"));
             format!("this host{port}{process}")
         }
         Backend::Forwarded(to) => words::translation(to),

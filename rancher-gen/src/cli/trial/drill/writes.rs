@@ -127,8 +127,7 @@ impl<'a> Writers<'a> {
         self.clients.iter_mut().for_each(Client::stop);
         let others = || self.clients.iter().filter(|client| !client.is_on_failing_node);
         // A database on a single node has no other client.
-        let reader =
-            others().chain(&self.clients).next().map(|client| client.container.as_str()).unwrap_or_default();
+        let reader = others().chain(&self.clients).next().map_or_default(|client| client.container.as_str());
         let rows = match self.run(reader, "collect") {
             Ok(rows) => rows,
             Err(failure) => {
@@ -216,7 +215,7 @@ impl Observation {
     fn finding(self, database: &str) -> Finding {
         let Self { confirmed, missing, .. } = self;
         let seconds = self.longest_pause.map(|pause| (pause + Duration::from_millis(500)).as_secs());
-        let pause = seconds.map(|seconds| format!("{seconds} s without writes; ")).unwrap_or_default();
+        let pause = seconds.map_or_default(|seconds| format!("{seconds} s without writes; "));
         let text = format!("{database}: {pause}{missing} of {confirmed} confirmed writes are missing");
         let finding = if missing > 0 && !self.is_loss_predicted {
             Finding::differs(&format!("{text}, but `simulate` predicts that all are kept"))
@@ -271,5 +270,5 @@ fn only_what_simulate_does_not_predict_is_a_difference() {
         assert_eq!(finding.result == super::CheckResult::Differs, differs, "{}", finding.found);
     }
     let slow = Observation { longest_pause: Some(Duration::from_secs(150)), ..usual };
-    assert!(slow.finding("db").result == super::CheckResult::Unconfirmed);
+    assert_eq!(slow.finding("db").result, super::CheckResult::Unconfirmed);
 }

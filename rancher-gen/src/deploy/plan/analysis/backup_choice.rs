@@ -82,7 +82,7 @@ impl<'s> Repository<'s> {
     /// Returns a warning if the dates of the own backups contradict their order.
     pub(super) fn clock_warning(&self) -> Option<String> {
         let own = self.terms.own(self.snapshots);
-        let [newer, older] = own.windows(2).find(|pair| pair[1].time > pair[0].time)? else { return None };
+        let [newer, older] = own.array_windows().find(|[newer, older]| older.time > newer.time)?;
         Some(format!(
             "a clock has jumped: the backup {} of {} was made before {}, and has a later date. The list has the true order",
             older.id, self.service, newer.id

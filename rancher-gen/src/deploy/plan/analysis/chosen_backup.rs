@@ -51,7 +51,7 @@ impl ChosenBackup<'_> {
     }
 
     pub(in crate::deploy::plan) fn choice(&self) -> Choice {
-        let id = self.snapshot.map(|snapshot| snapshot.id.clone()).unwrap_or_default();
+        let id = self.snapshot.map_or_default(|snapshot| snapshot.id.clone());
         match self.source {
             Source::Backups => Choice::Backup { id },
             Source::Environment(environment) => {
@@ -61,7 +61,7 @@ impl ChosenBackup<'_> {
             Source::SetAside => Choice::Undo,
             Source::LastDump => Choice::Upgrade,
             Source::Time(time) => Choice::Time {
-                archive: self.span.map(|span| span.archive.clone()).unwrap_or_default(),
+                archive: self.span.map_or_default(|span| span.archive.clone()),
                 time: time.microseconds,
             },
         }

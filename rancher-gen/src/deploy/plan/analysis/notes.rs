@@ -256,7 +256,7 @@ fn older_file(input: PlanInput<'_>) -> Option<String> {
     } else {
         earlier_image(input.topology, last, earlier).or_else(|| earlier_file(history, input.record))?
     };
-    let who = last.who.as_ref().map(|who| format!(" by {who}")).unwrap_or_default();
+    let who = last.who.as_ref().map_or_default(|who| format!(" by {who}"));
     Some(format!(
         "{sign}, so this can undo deployment {}{who}. Check that your checkout is up to date",
         last.number

@@ -32,8 +32,7 @@ pub(in crate::deploy::plan) struct Restoration<'a> {
 
 impl<'a> Restoration<'a> {
     pub(super) fn choose(input: PlanInput<'a>, plan: &mut Plan) -> Self {
-        let chosen =
-            input.request.restore().map(|restore| choose_all(input, restore, plan)).unwrap_or_default();
+        let chosen = input.request.restore().map_or_default(|restore| choose_all(input, restore, plan));
         plan.obstacles.extend(backups::other_images(input));
         let clients = stoppable_clients(input, &chosen);
         let restoration =

@@ -43,7 +43,7 @@ fn reporter(cx: &Context<'_>, alerts: &Alerts) -> Reporter {
     let names: Vec<&str> = alerts.reporters.iter().map(|node| topology[*node].name.as_str()).collect();
     Reporter {
         cluster: topology.name.to_string(),
-        environment: topology.environment.as_ref().map(ToString::to_string).unwrap_or_default(),
+        environment: topology.environment.as_ref().map_or_default(ToString::to_string),
         webhook: alerts.webhook.to_string(),
         heartbeat: alerts.heartbeat.as_ref().map(ToString::to_string),
         reporters: names.join(" "),

@@ -137,7 +137,7 @@ impl Page<'_> {
         let jobs = row.subject.backup_jobs(topology).iter().map(|id| &topology[*id]);
         let rows = jobs.map(|service| {
             let schedule = service.job.as_ref().and_then(|job| job.schedule.as_ref());
-            cells([service.name.to_string(), schedule.map(ToString::to_string).unwrap_or_default()])
+            cells([service.name.to_string(), schedule.map_or_default(ToString::to_string)])
         });
         Block::table("Backups", &["Job", "Schedule"], rows)
     }
@@ -207,7 +207,7 @@ impl Page<'_> {
         ));
         all.push((
             "Defined at",
-            row.subject.span(topology).map(|span| self.place_in_file(span)).unwrap_or_default().into(),
+            row.subject.span(topology).map_or_default(|span| self.place_in_file(span)).into(),
         ));
         facts(all)
     }
@@ -253,7 +253,7 @@ impl Page<'_> {
             rule.place.and_then(|place| topology.groups.get(group.position())?.inbound.get(place.rule));
         let origin =
             written.map_or_else(|| "derived from the flows".to_owned(), |own| self.place_in_file(own.span));
-        let purpose = rule.purpose.as_ref().map(|purpose| format!(": {purpose}")).unwrap_or_default();
+        let purpose = rule.purpose.as_ref().map_or_default(|purpose| format!(": {purpose}"));
         cells([rule.traffic.to_string(), peer, format!("group {}, {origin}{purpose}", policy[group].name)])
     }
 
@@ -280,7 +280,7 @@ impl Page<'_> {
                 }
                 .into(),
             ),
-            ("Zone", node.zone.as_ref().map(ToString::to_string).unwrap_or_default().into()),
+            ("Zone", node.zone.as_ref().map_or_default(ToString::to_string).into()),
             ("Pool", Cell::about(pool.name.as_str(), &format!("pool:{}", pool.name))),
             ("System", pool.os.to_string().into()),
             ("Defined at", self.place_in_file(pool.span).into()),

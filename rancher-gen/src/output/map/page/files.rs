@@ -137,7 +137,7 @@ impl Page<'_> {
                 .or(file.strip_prefix("processes/"))
                 .and_then(|rest| rest.split('/').next());
             let job = file.split_once("job@").and_then(|(_, rest)| Some(rest.rsplit_once('.')?.0));
-            let keys = text.lines().filter_map(|line| line.strip_prefix("  ")?.strip_suffix(':'));
+            let keys = text.lines().filter_map(|line| line.strip_circumfix("  ", ':'));
             owner.or(job).is_some_and(|name| names.contains(name))
                 || file.starts_with("compose.")
                     && keys.map(|key| key.trim_matches('"')).any(|key| names.contains(key))

@@ -218,7 +218,7 @@ impl Reader {
         }
         let behind = |end: &String| {
             let end = end.trim_end_matches('.').to_ascii_lowercase();
-            let end = end.strip_prefix("dualstack.").unwrap_or(&end).to_owned();
+            let end = end.trim_prefix("dualstack.").to_owned();
             let own = |one: &&&Value| {
                 let name = match kind(one) {
                     "aws_elb" | "aws_lb" => &one["values"]["dns_name"],

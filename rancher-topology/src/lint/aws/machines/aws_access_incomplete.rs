@@ -136,7 +136,7 @@ fn routes(cx: &Context<'_>, id: PoolId, findings: &mut Findings) {
     let no_route =
         |to: &str| LINT.finding(format!("the nodes of `{}` have no route to {to}", pool.name), pool.span);
     for need in needs::of(cx, id).into_iter().filter(|need| !need.has_route(cx.topology, id)) {
-        let cause = Some((need.span, "needs it".to_owned())).filter(|_| need.span != pool.span);
+        let cause = (need.span != pool.span).then(|| (need.span, "needs it".to_owned()));
         let finding = no_route(need.service)
             .also_up_to(MOST_PLACES, cause)
             .why(format!("the nodes need it {}", need.purpose));

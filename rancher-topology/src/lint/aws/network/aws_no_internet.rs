@@ -219,7 +219,7 @@ mod tests {
         let to = |what: &str| {
             places("public-address: false", &format!("public-address: false\n    traffic-to: {what}"))
         };
-        assert!(to("[]").is_empty());
+        assert_eq!(to("[]"), [""; 0]);
         assert_eq!(to("internet:443"), ["false", "internet:443"]);
         let service = "placement: node, traffic-to: internet:443}";
         assert_eq!(places("placement: node}", service), ["false", "internet:443", "nginx:1.29.3"]);
@@ -227,6 +227,6 @@ mod tests {
 
     #[test]
     fn other_providers_are_not_checked() {
-        assert!(places("  provider: aws\n", "").is_empty());
+        assert_eq!(places("  provider: aws\n", ""), [""; 0]);
     }
 }

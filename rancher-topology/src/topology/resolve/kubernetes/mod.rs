@@ -157,7 +157,7 @@ impl Resolver<'_> {
             version: spec.version.value,
             distribution,
             servers: topology[server_service].placement.clone(),
-            agents: agent_service.map(|id| topology[id].placement.clone()).unwrap_or_default(),
+            agents: agent_service.map_or_default(|id| topology[id].placement.clone()),
             server_service,
             agent_service,
             ingress_service,

@@ -82,12 +82,11 @@ pub(in crate::deploy::plan) fn upgrade_obstacle(
             "The upgrade would not stop each {client}, whose writes to {name} would then be lost.\n\
              Rename, move or remove that client in a separate deployment. A client with a quorum has to leave the file for the upgrade"
         )
-    } else if let Some(user) = unlisted_superuser(input, cluster) {
+    } else {
+        let user = unlisted_superuser(input, cluster)?;
         format!(
             "The user {user} of the container would stay a superuser, who can read the keys of the members.\nAdd {user} to `users` of {name}"
         )
-    } else {
-        return None;
     };
     Some(Obstacle::new(Refusal::Undeployed, reason))
 }
