@@ -57,6 +57,7 @@ fn a_folder_that_cannot_work_names_its_cause() {
     ] {
         assert_says(&project(&FILE.replace(old, new)).run("validate t.yaml"), message);
     }
+    assert_says(&pack(Path::new("missing")).unwrap_err().to_string(), "missing: No such file");
 }
 
 #[test]

@@ -73,12 +73,12 @@ pub(crate) fn id_of_archive(archive: &str) -> &str {
 fn entries(folder: &Path) -> io::Result<Vec<DirEntry>> {
     let (mut entries, mut bytes) = (Vec::new(), 0);
     for entry in walk(folder) {
-        let entry = entry?;
+        let entry = entry.map_err(with_cause)?;
         if entry.file_name() == OWN_FOLDER {
             return Err(io::Error::other("it contains the rendered files"));
         }
         if entry.file_type().is_file() {
-            bytes += entry.metadata()?.len();
+            bytes += entry.metadata().map_err(with_cause)?.len();
         }
         entries.push(entry);
         if bytes > MOST_MIB << 20 || entries.len() > MOST_ENTRIES {
@@ -88,6 +88,14 @@ fn entries(folder: &Path) -> io::Result<Vec<DirEntry>> {
         }
     }
     Ok(entries)
+}
+
+/// The message of walkdir has only the path.
+fn with_cause(error: walkdir::Error) -> io::Error {
+    match (error.path(), error.io_error()) {
+        (Some(path), Some(cause)) => io::Error::other(format!("{}: {cause}", path.display())),
+        _ => error.into(),
+    }
 }
 
 fn append(archive: &mut tar::Builder<Vec<u8>>, name: &Path, entry: &DirEntry) -> io::Result<()> {
