@@ -71,9 +71,9 @@ search_backups() { # SERVICE
     0) report_backups "$1" "$told" && return ;;
     124) told="it has not answered within $SEARCH_SECONDS s" ;;
     esac
-    # A new password opens the storage only after the first step of the deployment.
+    # A new password opens the storage only after the first step of the deployment, which adds it for installed services.
     password=$(replaced_secrets_of "$1" BACKUP_PASSWORD)
-    if [[ -n $password && $told == *'wrong password'* ]]; then
+    if [[ -n $password && -e $ETC/backups/$1/backup.conf && $told == *'wrong password'* ]]; then
         SECRET_VALUES[$password]=${REPLACED_VALUES[$password]} REPLACED_VALUES[$password]=''
         search_backups "$1"
         return
