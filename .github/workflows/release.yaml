@@ -23,6 +23,7 @@ jobs:
         run: sudo apt-get update && sudo apt-get install -y help2man python3-venv
       - if: runner.os == 'macOS'
         run: brew install help2man
+      - run: rustup default 1.100
       - run: rustup target add "$CARGO_BUILD_TARGET"
       - run: .ci/release files
       - name: The program renders
