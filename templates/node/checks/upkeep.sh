@@ -21,7 +21,7 @@ check_upkeep() {
 check_passwords() {
     local settings port place='' users ALLOWS_ONLY_KEYS
     command -v sshd >/dev/null || return 0
-    ALLOWS_ONLY_KEYS=$(installed_setting ALLOWS_ONLY_KEYS)
+    ALLOWS_ONLY_KEYS=$(kept_setting ALLOWS_ONLY_KEYS)
     if ! settings=$(sshd_settings); then
         if [ -n "$ALLOWS_ONLY_KEYS" ]; then report_row problems upkeep passwords "$UNKNOWN_PASSWORDS"; fi
         return

@@ -20,7 +20,7 @@ held_updates() {
     fi
     while read -r package version; do
         # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
-        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(installed_setting ENGINE)"[!0-9]* ]]; then echo "$package"; fi
+        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(kept_setting ENGINE)"[!0-9]* ]]; then echo "$package"; fi
     done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages") | uniq
 }
 

@@ -8,7 +8,7 @@ KEPT_INSTALLER=$KEPT_FOLDER/install.sh
 KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # `status` and the watcher bring a node.conf that has little more than the node's name.
-installed_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
+kept_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
 
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 

@@ -3490,7 +3490,7 @@ KEPT_INSTALLER=$KEPT_FOLDER/install.sh
 KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # `status` and the watcher bring a node.conf that has little more than the node's name.
-installed_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
+kept_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
 
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 
@@ -6111,7 +6111,7 @@ held_updates() {
     fi
     while read -r package version; do
         # `reboot --upgrade` keeps Docker within `engine`, so it could not end that alert.
-        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(installed_setting ENGINE)"[!0-9]* ]]; then echo "$package"; fi
+        if [[ $package != docker.io && $package != docker-cli ]] || [[ ${version#*:} == "$(kept_setting ENGINE)"[!0-9]* ]]; then echo "$package"; fi
     done < <(grep -Ef <(sed -n 's/^ *"\(.*\)";$/^\1/p' "$APT_SETTINGS") <<<"$packages") | uniq
 }
 
@@ -7868,7 +7868,7 @@ check_upkeep() {
 check_passwords() {
     local settings port place='' users ALLOWS_ONLY_KEYS
     command -v sshd >/dev/null || return 0
-    ALLOWS_ONLY_KEYS=$(installed_setting ALLOWS_ONLY_KEYS)
+    ALLOWS_ONLY_KEYS=$(kept_setting ALLOWS_ONLY_KEYS)
     if ! settings=$(sshd_settings); then
         if [ -n "$ALLOWS_ONLY_KEYS" ]; then report_row problems upkeep passwords "$UNKNOWN_PASSWORDS"; fi
         return
