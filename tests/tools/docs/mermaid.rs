@@ -4,10 +4,12 @@ use std::fs;
 
 use crate::support::tools;
 
+pub(crate) const VERSIONS: [u8; 2] = [11, 13];
+
 /// Returns the visible labels of each diagram, or Mermaid's error.
-pub(crate) fn labels(diagrams: &[&str]) -> Vec<Result<Vec<String>, String>> {
+pub(crate) fn labels(version: u8, diagrams: &[&str]) -> Vec<Result<Vec<String>, String>> {
     let folder = tempfile::tempdir().unwrap();
-    let library = tools::installed("mermaid/mermaid.min.js");
+    let library = tools::installed(&format!("mermaid/{version}.js"));
     let sources = serde_json::to_string(diagrams).unwrap().replace('<', "\\u003c");
     let page = format!(
         r#"<!doctype html><meta charset="utf-8"><div id="picture"></div><pre id="answer"></pre>
@@ -22,8 +24,10 @@ mermaid.initialize({{startOnLoad: false, securityLevel: "strict"}});
             const {{svg}} = await mermaid.render("diagram" + number, source);
             const picture = document.getElementById("picture");
             picture.innerHTML = svg;
-            const texts = [...picture.querySelectorAll(".nodeLabel, .edgeLabel p, .cluster-label p")];
-            answers.push({{labels: texts.map(text => text.innerText)}});
+            const texts = [...picture.querySelectorAll(".nodeLabel, .edgeLabel p, .cluster-label p, text")];
+            // Mermaid 11 writes a label in HTML, and 13 in SVG, with one tspan for each line.
+            const lines = text => [...text.childNodes].map(line => line.textContent).join("\n");
+            answers.push({{labels: texts.map(text => text.innerText ?? lines(text))}});
             picture.innerHTML = "";
         }} catch (error) {{
             answers.push({{error: String(error)}});

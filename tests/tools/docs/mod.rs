@@ -6,7 +6,7 @@ mod mkdocs;
 
 use rancher_gen::tree::Tree;
 
-use self::mermaid::labels;
+use self::mermaid::{VERSIONS, labels};
 use crate::support::examples::{AS_WRITTEN, HARDENED, file};
 use crate::support::fixtures::docs::{SHOP, TINY, docs, fleet, page};
 
@@ -30,8 +30,7 @@ fn mermaid_draws_every_diagram() {
         let main = page(tree, if is_rancher_1 { "docs/README.md" } else { "docs/configuration.md" });
         assert_eq!(*main.code.last().unwrap(), ("mermaid".to_owned(), (*picture).to_owned()));
     }
-    let drawn: Vec<Vec<String>> = labels(&pictures).into_iter().map(Result::unwrap).collect();
-    for (own, wanted) in drawn.iter().zip([
+    let wanted = [
         vec![
             "mgmt-host-2\n172.22.1.211",
             "rancher-ext-db\nmariadb-10.0.24\nin management, second, third",
@@ -42,10 +41,15 @@ fn mermaid_draws_every_diagram() {
         vec!["box\n10.0.1.10", "80, 443/tcp\n123/udp"],
         vec!["2,500 nodes\nnode-1 … node-4999\n10.0.0.10 … 10.0.9.205"],
         vec!["lab\n10.0.0.0/16"],
-    ]) {
-        for label in wanted {
-            assert!(own.iter().any(|own| own == label), "{label:?} is not in {own:#?}");
+    ];
+    for version in VERSIONS {
+        for (drawn, wanted) in labels(version, &pictures).into_iter().map(Result::unwrap).zip(&wanted) {
+            for label in wanted {
+                // Mermaid wraps long lines.
+                let is_shown = drawn.iter().any(|own| own.split_whitespace().eq(label.split_whitespace()));
+                assert!(is_shown, "Mermaid {version} lacks {label:?} in {drawn:#?}");
+            }
+            assert!(drawn.len() < 30, "{drawn:#?}");
         }
-        assert!(own.len() < 30, "{own:#?}");
     }
 }
