@@ -2,7 +2,7 @@
 
 use rancher_gen::quote::Format;
 
-use super::mermaid::{VERSIONS, labels};
+use super::mermaid::{VERSIONS, labels, shows};
 use crate::support::fixtures::docs::HOSTILE;
 
 #[test]
@@ -18,12 +18,10 @@ fn mermaid_shows_hostile_labels_as_they_were_written() {
                 .map(|text| format!("    node0 -->|{}| node1\n", Format::Mermaid.quote(text).unwrap())),
         )
         .collect();
-    // Mermaid also wraps a line within a word.
-    let unwrapped = |text: &str| text.replace(char::is_whitespace, "");
     for version in VERSIONS {
         let drawn = labels(version, &[&picture]).remove(0).unwrap();
         for text in HOSTILE {
-            let times = drawn.iter().filter(|own| unwrapped(own) == unwrapped(text)).count();
+            let times = drawn.iter().filter(|own| shows(version, own, text)).count();
             assert!(times >= 3, "Mermaid {version} shows {text:?} {times} times in {drawn:#?}");
         }
     }

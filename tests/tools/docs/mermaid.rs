@@ -2,9 +2,23 @@
 
 use std::fs;
 
+use regex::Regex;
+
 use crate::support::tools;
 
 pub(crate) const VERSIONS: [u8; 2] = [11, 13];
+
+/// Returns whether a drawn label shows a text. Mermaid 13 wraps long lines, also within a word, and never joins two.
+pub(crate) fn shows(version: u8, drawn: &str, text: &str) -> bool {
+    if version < 13 {
+        return drawn == text;
+    }
+    let pattern: Vec<String> = text
+        .chars()
+        .map(|sign| if sign == ' ' { "[ \n]".to_owned() } else { regex::escape(&sign.to_string()) })
+        .collect();
+    Regex::new(&format!("^{}$", pattern.join("\n?"))).unwrap().is_match(drawn)
+}
 
 /// Returns the visible labels of each diagram, or Mermaid's error.
 pub(crate) fn labels(version: u8, diagrams: &[&str]) -> Vec<Result<Vec<String>, String>> {

@@ -6,7 +6,7 @@ mod mkdocs;
 
 use rancher_gen::tree::Tree;
 
-use self::mermaid::{VERSIONS, labels};
+use self::mermaid::{VERSIONS, labels, shows};
 use crate::support::examples::{AS_WRITTEN, HARDENED, file};
 use crate::support::fixtures::docs::{SHOP, TINY, docs, fleet, page};
 
@@ -45,8 +45,7 @@ fn mermaid_draws_every_diagram() {
     for version in VERSIONS {
         for (drawn, wanted) in labels(version, &pictures).into_iter().map(Result::unwrap).zip(&wanted) {
             for label in wanted {
-                // Mermaid wraps long lines.
-                let is_shown = drawn.iter().any(|own| own.split_whitespace().eq(label.split_whitespace()));
+                let is_shown = drawn.iter().any(|own| shows(version, own, label));
                 assert!(is_shown, "Mermaid {version} lacks {label:?} in {drawn:#?}");
             }
             assert!(drawn.len() < 30, "{drawn:#?}");
