@@ -8005,7 +8005,7 @@ search_backups() { # SERVICE
     esac
     # A new password opens the storage only after the first step of the deployment, which adds it for installed services.
     password=$(replaced_secrets_of "$1" BACKUP_PASSWORD)
-    if [[ -n $password && -e $ETC/backups/$1/backup.conf && $told == *'wrong password'* ]]; then
+    if [[ -n $password && $told == *'wrong password'* ]] && has_line "$(services_with_storage)" "$1"; then
         SECRET_VALUES[$password]=${REPLACED_VALUES[$password]} REPLACED_VALUES[$password]=''
         search_backups "$1"
         return
