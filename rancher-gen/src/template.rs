@@ -3,13 +3,10 @@
 //! Every string that a template prints is quoted for its format, which [`Format::of`] derives from the template's name.
 //! A template cannot turn this off. Only Rust code can, by passing a checked value as [`Raw`].
 
-mod edits;
 mod files;
 mod folder;
-mod items;
 mod listing;
 mod protections;
-mod released;
 mod script;
 
 use std::borrow::Cow;
@@ -27,7 +24,6 @@ use thiserror::Error;
 
 #[doc(hidden)]
 pub use self::files::built_in_file;
-use self::folder::UserFile;
 use crate::quote::{self, Format, Unquotable};
 
 /// The templates of all outputs, compiled on first use.
@@ -36,8 +32,8 @@ pub struct Templates {
     environment: Environment<'static>,
     /// It judges the results of the user's templates.
     built_in: Environment<'static>,
-    /// By the names under which they are rendered.
-    user_files: BTreeMap<String, UserFile>,
+    /// The paths of the user's templates, by the names under which they are rendered.
+    user_files: BTreeMap<String, PathBuf>,
 }
 
 /// An error from loading or rendering a template.
@@ -70,7 +66,7 @@ pub enum TemplateError {
         /// The I/O error.
         source: std::io::Error,
     },
-    /// Custom templates cannot give the right result, usually because they are copies from an earlier release.
+    /// A custom script lacks a function, or the result of a custom template lacks a protection.
     #[error(
         "these templates do not fit this version:\n  {}\nReplace them with copies of the current templates, and repeat your edits there",
         problems.join("\n  ")
@@ -221,10 +217,9 @@ impl Templates {
 
     /// Returns the built-in templates, overridden by the files of the same name in `dir`.
     /// A template `NAME.sh.j2` also overrides the plain script `NAME.sh`.
-    /// A copy of a script from an earlier release contributes its edited functions, also under its former path.
     ///
     /// # Errors
-    /// Fails if the folder or a template in it cannot be read, a template does not parse, or such an edit does not fit.
+    /// Fails if the folder or a template in it cannot be read, a template does not parse, or a script lacks a function.
     pub fn from_dir(dir: &Path) -> Result<Self, TemplateError> {
         let folder = folder::read(dir)?;
         let mut templates = Self { user_files: folder.files, ..Self::embedded() };
@@ -257,12 +252,6 @@ impl Templates {
         all
     }
 
-    /// True if the user has overridden a template, and the copy lacks some text.
-    pub(crate) fn is_overridden_without(&self, name: &str, text: &str) -> bool {
-        self.user_files.contains_key(name)
-            && self.environment.get_template(name).is_ok_and(|template| !template.source().contains(text))
-    }
-
     /// Renders a fragment for another template of the same format, which prints it without quoting it again.
     ///
     /// # Errors
@@ -288,8 +277,8 @@ impl Templates {
         let Some(templates) = protections::of(name).next().map(|first| first.templates) else {
             return Ok(result);
         };
-        let files: Vec<&UserFile> =
-            templates.iter().filter_map(|template| self.user_files.get(*template)).collect();
+        let files = templates.iter().filter_map(|template| self.user_files.get(*template));
+        let files: Vec<String> = files.map(|path| path.display().to_string()).collect();
         if files.is_empty() {
             return Ok(result);
         }
@@ -300,12 +289,10 @@ impl Templates {
         if lost.is_empty() {
             return Ok(result);
         }
-        // Without an edit, the built-in template takes nothing from the user.
-        let Some(file) = files.iter().find(|file| file.is_edited) else { return Ok(built_in_result) };
         let problems = lost.iter().map(|protection| {
             format!(
                 "{}: its result lacks `{}`, so {}",
-                file.path.display(),
+                files.join(" or "),
                 protection.text.trim(),
                 protection.loss
             )

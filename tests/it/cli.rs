@@ -189,25 +189,6 @@ fn templates_can_be_replaced_and_a_broken_one_is_named() {
 }
 
 #[test]
-fn a_part_of_the_installer_is_replaced_by_a_script_or_by_a_template() {
-    let installer = |files: &[(&str, &str)]| {
-        let folder = tempfile::tempdir().unwrap();
-        fs::create_dir(folder.path().join("install")).unwrap();
-        for (name, text) in files {
-            fs::write(folder.path().join("install").join(name), text).unwrap();
-        }
-        let templates = rancher_gen::template::Templates::from_dir(folder.path());
-        let templates = templates.map_err(|error| std::error::Error::source(&error).unwrap().to_string())?;
-        assert!(templates.ignored(folder.path()).is_empty());
-        Ok::<_, String>(templates.render("install/install.sh.j2", &()).unwrap())
-    };
-    let script = "our_id() { docker inspect -f '{{.Id}}' \"${#X[@]}\"; }\n. /etc/ours.sh\n";
-    assert!(installer(&[("disk.sh", script)]).unwrap().contains(script));
-    assert!(installer(&[("disk.sh.j2", "OURS={{ 1 + 1 }}\n")]).unwrap().contains("\nOURS=2\n"));
-    assert!(installer(&[("disk.sh", ""), ("disk.sh.j2", "")]).unwrap_err().contains("remove one of them"));
-}
-
-#[test]
 fn init_writes_a_clean_topology_and_never_overwrites() {
     let folder = tempfile::tempdir().unwrap();
     let printed = rancher_gen(folder.path(), &["init", "-"]);

@@ -78,6 +78,7 @@ mod node_tables;
 mod one_output;
 mod open_ports;
 mod own_lints;
+mod own_templates;
 mod paths;
 mod plan;
 mod plan_states;

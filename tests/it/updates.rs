@@ -81,20 +81,6 @@ fn a_substitute_for_a_taken_port_is_never_the_port_of_another_site() {
 }
 
 #[test]
-fn an_older_template_of_the_proxy_gets_no_second_port() {
-    let topology = rancher_topology::load(&file(SITE, "")).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::create_dir(folder.path().join("haproxy")).unwrap();
-    std::fs::write(folder.path().join("haproxy/backend.cfg.j2"), "backend {{ backend.id }}\n").unwrap();
-    for (templates, expected) in
-        [(Templates::embedded(), true), (Templates::from_dir(folder.path()).unwrap(), false)]
-    {
-        let tree = render(&topology, &templates, &Selection::default()).unwrap().tree;
-        assert_eq!(tree.get("nodes/box/second-ports/11521").is_some(), expected);
-    }
-}
-
-#[test]
 fn a_service_that_cannot_run_twice_is_refused() {
     for (keys, reason) in [
         ("restart: always", "it has no health check"),

@@ -128,20 +128,6 @@ fn json(program: &Path, folder: &Path, command: &str) -> Value {
     })
 }
 
-#[test]
-fn released_copies_of_the_templates_still_render() {
-    for release in RELEASES {
-        let folder = tempfile::tempdir().unwrap();
-        let templates = release.path("templates");
-        fs::write(folder.path().join("small.yaml"), SMALL).unwrap();
-        for file in release.files().chain(["small.yaml".to_owned()]) {
-            let render = ["render", &file, "--out", "out", "--templates", templates.to_str().unwrap()];
-            let ran = rancher_gen(folder.path(), &render);
-            assert_eq!(ran.code, Some(0), "{}", ran.err);
-        }
-    }
-}
-
 const TOPOLOGY_COMMANDS: [&str; 8] = [
     "validate old.yaml",
     "show old.yaml",

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use rancher_topology::topology::{NodeId, SecondPort, Topology};
 
 use super::{Context, RenderError, Rendering};
-use crate::template::Templates;
 use crate::tree::Mode;
 
 pub(crate) const FOLDER: &str = "second-ports/";
@@ -16,26 +15,12 @@ pub(crate) const FOLDER: &str = "second-ports/";
 const VARIABLE: &str = "${RANCHER_GEN_PORT_";
 
 pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
-    if !are_known_to(cx.templates) {
-        return Ok(());
-    }
     for (port, second) in on_node(cx.topology, node) {
         let usage = if second.alternates { "alternates" } else { "temporary" };
         let path = format!("nodes/{}/{FOLDER}{port}", cx.topology[node].name);
         out.file(&path, format!("{} {usage}\n", second.first.host), Mode::Plain)?;
     }
     Ok(())
-}
-
-/// False if the user's copy of a template is older than second ports. Releases then use only the first port.
-pub(super) fn are_known_to(templates: &Templates) -> bool {
-    let needs = [
-        ("haproxy/haproxy.cfg.j2", "haproxy/backend.cfg.j2"),
-        ("haproxy/backend.cfg.j2", "second_port"),
-        ("haproxy/initial.state.j2", "second_port"),
-        ("systemd/job.sh.j2", "stand-ins"),
-    ];
-    !needs.iter().any(|(template, text)| templates.is_overridden_without(template, text))
 }
 
 /// Returns the second ports of a node's own sites, and of the sites behind its proxy.

@@ -1,6 +1,6 @@
 //! The protections that the result of a user's template has to keep.
 //!
-//! An older copy does not know the newer keys of the topology file. For most keys that costs a feature. For these, it would
+//! A user's template can ignore keys of the topology file. For most keys that costs a feature. For these, it would
 //! open a site or endanger data, and nobody would notice.
 
 pub(super) struct Protection {
@@ -12,7 +12,7 @@ pub(super) struct Protection {
     pub(super) loss: &'static str,
 }
 
-const HAPROXY: &[&str] = &["haproxy/haproxy.cfg.j2", "haproxy/requests.cfg.j2"];
+const HAPROXY: &[&str] = &["haproxy/haproxy.cfg.j2", "haproxy/requests.cfg.j2", "haproxy/backend.cfg.j2"];
 const BALANCER: &[&str] = &["terraform/load-balancer-v2.tf.j2"];
 const COMPOSE: &[&str] = &["compose/compose.yaml.j2"];
 
@@ -41,6 +41,27 @@ const PROTECTIONS: &[Protection] = &[
         templates: HAPROXY,
         text: "http-request replace-path",
         loss: "a site with `strip-path` gets the wrong paths",
+    },
+    Protection { templates: HAPROXY, text: ":second ", loss: "a site is down after a release at its second port" },
+    Protection {
+        templates: &["haproxy/initial.state.j2"],
+        text: ":second ",
+        loss: "requests fail after a start of the proxy",
+    },
+    Protection {
+        templates: &["systemd/job.sh.j2"],
+        text: "/stand-ins",
+        loss: "two containers of a site can run after an interrupted release",
+    },
+    Protection {
+        templates: &["setup/node.sh.j2"],
+        text: "nodes/release",
+        loss: "a new node starts an earlier version than the others",
+    },
+    Protection {
+        templates: &["setup/setup.tf.j2"],
+        text: "digests.json",
+        loss: "`deploy` cannot tell what Terraform has applied",
     },
     Protection {
         templates: &["compose/prepare.sh.j2", "compose/folders.sh.j2"],
@@ -104,11 +125,6 @@ const PROTECTIONS: &[Protection] = &[
         loss: "a lost firewall does not come back",
     },
 ];
-
-#[cfg(test)]
-pub(super) fn is_watched(template: &str) -> bool {
-    PROTECTIONS.iter().any(|protection| protection.templates.contains(&template))
-}
 
 /// Returns the protections in the result of a template.
 pub(super) fn of(template: &str) -> impl Iterator<Item = &'static Protection> {

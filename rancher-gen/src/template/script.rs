@@ -32,7 +32,7 @@ pub(super) fn template<'t>(path: &str, text: &'t str) -> Cow<'t, str> {
     format!("{{% raw %}}\n{lines}{{% endraw %}}\n").into()
 }
 
-pub(super) fn is_plain(path: &str) -> bool {
+fn is_plain(path: &str) -> bool {
     path.rsplit('.').next() == Some("sh")
 }
 
@@ -47,29 +47,14 @@ fn sourced(line: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     })
 }
 
-/// Returns whether a template is a plain script, or was one of the installer in a release.
-pub(super) fn is_script(template: &str) -> bool {
-    let path = template.trim_end_matches(".j2");
-    let is_of_installer = path.starts_with("install/") || path.starts_with("node/");
-    is_plain(path) && (is_of_installer || files::templates().any(|(known, _)| known == path))
+/// Returns the functions of a built-in script that its replacement lacks. Other parts call them, and Bash would notice only on a node.
+pub(super) fn missing_functions(template: &str, replacement: &str) -> Vec<&'static str> {
+    let built_in = files::templates().find(|(path, _)| is_plain(path) && template_name(path) == template);
+    let Some((_, text)) = built_in else { return Vec::new() };
+    functions(text).filter(|name| functions(replacement).all(|defined| defined != *name)).collect()
 }
 
-/// Returns the shell text of a file, without the other scripts that it includes. Up to 0.1.2, all scripts were templates.
-pub(super) fn own_text(path: &str, text: &str) -> Result<String, minijinja::Error> {
-    if is_plain(path) {
-        return Ok(text.to_owned());
-    }
-    let mut environment = super::environment();
-    environment.set_loader(|_| Ok(Some(String::new())));
-    environment.render_named_str(path, text, ())
-}
-
-/// Returns the path and the text of a built-in script, and of all scripts that it reads.
-pub(super) fn parts(path: &str) -> Vec<(&'static str, &'static str)> {
-    let Some((path, text)) = files::templates().find(|(known, _)| *known == path) else {
-        return Vec::new();
-    };
-    let mut all = vec![(path, text)];
-    all.extend(text.lines().flat_map(sourced).flat_map(|(part, _)| parts(part)));
-    all
+fn functions(script: &str) -> impl Iterator<Item = &str> {
+    let is_name = |word: &&str| !word.is_empty() && word.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_');
+    script.lines().filter_map(|line| Some(line.split_once("()")?.0.trim_end())).filter(is_name)
 }

@@ -3,7 +3,6 @@
 mod acme;
 mod backups;
 mod clients;
-mod copies;
 mod definitions;
 mod functions;
 mod health;

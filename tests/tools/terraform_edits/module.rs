@@ -77,21 +77,6 @@ fn the_moved_blocks_keep_the_resources_of_a_cluster_that_becomes_a_module() {
 }
 
 #[test]
-fn released_copies_of_single_templates_give_a_valid_configuration() {
-    let project = Project::new();
-    let copies = project.path().join("copies/terraform");
-    fs::create_dir_all(&copies).unwrap();
-    for name in ["versions.tf.j2", "variables.tf.j2"] {
-        let object = format!("{}:templates/terraform/{name}", include_str!("../../released/COMMIT").trim());
-        fs::write(copies.join(name), run(program("git").args(["show", &object]).current_dir(top()))).unwrap();
-    }
-    project.render(SHOP, &["--templates", "copies"]);
-    run(Folder::new(&rancher_gen::tree::Tree::default())
-        .terraform(&[], "validate")
-        .current_dir(project.terraform()));
-}
-
-#[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn tflint_finds_nothing_with_its_recommended_preset() {
     let tflint = installed("conda/tflint-0.62.1");

@@ -61,7 +61,7 @@ pub struct Options {
     pub operation: Option<Operation>,
     /// A file for the answers of the nodes, from which [`replay`](crate::deploy::replay) makes the plan again.
     pub save_survey: Option<PathBuf>,
-    /// `--force`, which also the installers of released templates know.
+    /// `--force`.
     #[doc(hidden)]
     pub force: bool,
     /// The values of `--secrets`, for the advice after an interruption.

@@ -127,8 +127,7 @@ pub(in crate::deploy) fn check_room(context: &StepContext<'_>, moves: &[&DataMov
         let size = context.ask(&data_move.from, &MeasureFolder { folder: path.clone() })?.kibibytes;
         let room = context.ask(to, &MeasureRoom { folder: path.clone() })?.room;
         let (Some(size), Some(room)) = (size, room) else {
-            let remedy = "Renew your copies of the installer in --templates";
-            return Err(vec![format!("install.sh cannot measure {}. {remedy}", place(path))]);
+            return Err(vec![format!("install.sh cannot measure {}", place(path))]);
         };
         let nothing_yet = Demand { needed: RESERVE, free: room.kibibytes, places: Vec::new() };
         let demand = demands.entry((&to.name, room.file_system)).or_insert(nothing_yet);

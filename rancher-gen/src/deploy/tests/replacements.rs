@@ -174,7 +174,6 @@ fn releases() -> Vec<(Plan, &'static str)> {
             "stop-first low-memory",
         ),
         (release_with(&json!({"used-memory": [["web", 400]], "available-memory": 500})), "alternate"),
-        (release_with(&json!({"second-ports": []})), "start-twice! old-templates"),
         (release_with(&json!({"compose-files": [], "interrupted": true})), "start-twice interrupted"),
         (downgrade("old-compose"), "start-twice old-compose"),
         (downgrade("fixed-port"), "start-twice fixed-port"),

@@ -52,7 +52,7 @@ pub(super) fn arguments(
 ///
 /// # Errors
 /// Fails if the HTTP path cannot be quoted for a shell.
-pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
+fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
     let header = |before: &str, after: &str| {
         health.host.as_ref().map_or_default(|host| format!("{before}Host: {host}{after}"))
     };
@@ -177,8 +177,6 @@ struct Check {
     /// `true` if the arguments are templates.
     has_secrets: bool,
     seconds: String,
-    /// The check as a command inside the container. Users' copies of the released template still need it.
-    command: String,
 }
 
 #[derive(Serialize)]
@@ -273,7 +271,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
             arguments(topology, node, health)?
         };
         let port = health.probe.port();
-        let (seconds, command) = (seconds(*health.timeout), command(topology, node, health)?);
+        let seconds = seconds(*health.timeout);
         let unit = topology[topology[instance].service].process.as_ref().map(|process| process.unit.clone());
         let headers = topology.probe_headers(&topology[topology[instance].service]);
         Ok(Check {
@@ -291,7 +289,6 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
                 .is_some_and(|(sets, port)| sets.contains(&[port].into())),
             has_secrets,
             seconds,
-            command,
         })
     };
     let watch = |(instance, health): (InstanceId, &Health)| Watched {

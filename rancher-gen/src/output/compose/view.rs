@@ -108,8 +108,6 @@ impl Logging {
 struct HealthCheck {
     arguments: Vec<Raw>,
     start_period: Option<String>,
-    /// The check as a script for bash. Users' copies of the released template still need it.
-    command: String,
     interval: String,
     timeout: String,
     retries: u16,
@@ -309,7 +307,6 @@ fn service(
                             .collect::<Result<_, _>>()?,
                     },
                     start_period: health.start_period.map(|time| time.to_string()),
-                    command: health::command(topology, node, health)?,
                     interval: health.interval.to_string(),
                     timeout: health.timeout.to_string(),
                     retries: *health.unhealthy,

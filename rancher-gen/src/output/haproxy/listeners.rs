@@ -38,9 +38,6 @@ pub(super) struct Proxy {
     readiness: Readiness,
     redirect: Option<Redirect>,
     backends: Vec<Backend>,
-    /// The backend for requests that match no rule. Users' templates of 0.1.2 read its fields here.
-    #[serde(flatten)]
-    default: Option<Backend>,
 }
 
 #[derive(Serialize)]
@@ -90,7 +87,6 @@ pub(super) fn proxy(
         redirect: listener
             .redirect
             .map(|to| Redirect { port: to.port, tls: to.protocol.needs_certificate() }),
-        default: listener.default_group().and(backends.first().cloned()),
         backends,
     })
 }

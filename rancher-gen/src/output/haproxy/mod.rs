@@ -34,7 +34,6 @@ struct Node {
     proxies: Vec<Proxy>,
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
-    uses_second_ports: bool,
     limits_ciphers: bool,
     limits_body_time: bool,
     chroot: Option<&'static str>,
@@ -154,7 +153,6 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         // Each distribution's package creates this folder.
         chroot: topology.has_default(EditionDefault::ProxyChroot).then_some("/var/lib/haproxy"),
         header_room: header_room(topology, node),
-        uses_second_ports: super::second_ports::are_known_to(cx.templates),
         routers,
         interface_script: if topology.has_default(EditionDefault::UnitScripts) {
             Some(Haproxy::KEEPALIVED_INTERFACE_SCRIPT)

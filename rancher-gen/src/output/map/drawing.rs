@@ -11,7 +11,6 @@ use super::label::{BACKUP_PROBLEM, LINE_HEIGHT, LineKind, NAME_HEIGHT};
 use super::layout::{Extent, MARGIN, PADDING, mono, pill, plain, widest};
 use super::legend::{self, legend};
 use super::live::{Live, Tally};
-use super::released::{ReleasedDrawing, ReleasedRow};
 use super::rows::{Row, Subject, severity_name};
 use super::words::{counted, part, ports};
 use crate::output::docs::many;
@@ -42,8 +41,6 @@ pub(super) struct Drawing {
     arrows: Flows,
     /// The picture has it below the rows. The page has it outside the map, where it can wrap.
     pub(super) legend: Vec<legend::Entry>,
-    #[serde(flatten)]
-    released: ReleasedDrawing,
 }
 
 /// A zone, a subnet or a column.
@@ -71,8 +68,6 @@ struct RowView {
     dots: Vec<Dot>,
     bars: Vec<Bar>,
     members: Option<Members>,
-    #[serde(flatten)]
-    released: ReleasedRow,
 }
 
 /// A line below the name of a row.
@@ -184,7 +179,6 @@ pub(super) fn drawing(map: &Map, topology: &Topology, is_page: bool, live: Optio
         rows,
         arrows: Flows::of(map, is_page),
         legend,
-        released: ReleasedDrawing::of(map, is_page, width, end),
     }
 }
 
@@ -242,7 +236,6 @@ impl Painter<'_> {
             dots,
             bars,
             members: self.members(row),
-            released: ReleasedRow::of(self.map, position),
         }
     }
 

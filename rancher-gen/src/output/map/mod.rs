@@ -16,7 +16,6 @@ mod legend;
 mod live;
 mod order;
 mod page;
-mod released;
 mod rows;
 mod rules;
 mod words;

@@ -78,9 +78,6 @@ struct Unit {
     containers: Vec<String>,
     /// The containers that must not run at the same time as this stack.
     replaced: Vec<String>,
-    /// `containers` and `replaced` together, for users' copies of the released `supervised` template. That template
-    /// removes them with their volumes. It was never used for the `person` stack.
-    in_the_way: Vec<String>,
     /// The stacks that replace a starter of this stack.
     replacements: Vec<Replacement>,
     since_230: bool,
@@ -263,7 +260,6 @@ fn unit(
     let manager = topology.rancher_1.as_ref().map(|rancher| rancher.cluster_manager);
     let order = stack.order(topology);
     let replaced: Vec<String> = excluded_stacks().filter(|_| in_place).flat_map(containers).collect();
-    let in_the_way = if in_place { [containers(stack), replaced.clone()].concat() } else { Vec::new() };
     let waiting = order
         .as_ref()
         .filter(|_| !stack.supervised())
@@ -293,7 +289,6 @@ fn unit(
         in_place,
         containers: containers(stack),
         replaced,
-        in_the_way,
         replacements: excluded_stacks().filter(|_| !in_place).map(replacement).collect(),
         since_230: version >= 230,
         sandbox: directives::sandbox(version, directives::Needs::Engine),

@@ -136,15 +136,10 @@ impl Output for Terraform {
         let view = cluster(cx, region, &described)?;
         let is_ours = topology.network.id.is_none();
         let named = !view.databases.is_empty() || !view.load_balancers.is_empty();
-        // `--templates` may have older copies: a versions.tf with the provider, and a variables.tf without the common variables.
-        let text = |template| cx.templates.render(template, &view);
-        let versions = text("terraform/versions.tf.j2")?;
-        let has_provider = versions.lines().any(|line| line.starts_with("provider \"aws\""));
-        out.file("terraform/versions.tf", versions, Mode::Plain)?;
-        let variables = text("terraform/variables.tf.j2")? + &text("terraform/variables-common.tf.j2")?;
-        out.file("terraform/variables.tf", variables, Mode::Plain)?;
         let files = [
-            ("provider.tf", !has_provider && !topology.network.terraform_module),
+            ("versions.tf", true),
+("variables.tf", true),
+("provider.tf", !topology.network.terraform_module),
             ("environment.tf", view.environment.is_some()),
             ("moved.tf", !view.moves.is_empty()),
             ("network.tf", is_ours),

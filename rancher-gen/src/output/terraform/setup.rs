@@ -184,13 +184,9 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     view.resources = files.iter().flat_map(|(_, text)| resources(text)).collect::<Result<_, _>>()?;
     (view.nodes, view.needs_deploy) = (nodes.collect(), rollout::needs_deploy(topology));
     out.template(cx, "terraform/setup.tf", "setup/setup.tf.j2", &view)?;
-    let node_script = cx.templates.render("setup/node.sh.j2", &view)?;
-    // With older copies in `--templates`, nodes boot only applied files. Each deployment then needs an apply.
-    if node_script.contains("nodes/release") && bare.contains("digests.json") {
-        out.file(digests::PATH, format!("{:#}\n", serde_json::json!(digests)), Mode::Plain)?;
-    }
+    out.file(digests::PATH, format!("{:#}\n", serde_json::json!(digests)), Mode::Plain)?;
     out.file("terraform/setup.sh", script, Mode::Executable)?;
-    out.file("terraform/node.sh", node_script, Mode::Executable)?;
+    out.file("terraform/node.sh", cx.templates.render("setup/node.sh.j2", &view)?, Mode::Executable)?;
     out.file("terraform/update.py", cx.shared("setup/update.py.j2")?, Mode::Executable)?;
     out.file("terraform/decisions.py", cx.shared(ansible::DECISIONS)?, Mode::Plain)?;
     out.file("terraform/data", data.collect::<String>(), Mode::Plain)?;

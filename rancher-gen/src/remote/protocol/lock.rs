@@ -22,7 +22,6 @@ impl NodeRequest for RenewLock {
     type Reply = Done;
 
     fn invocation(&self) -> Invocation<'_> {
-        // A user's copy of the installer of 0.1.3 knows `--hold` too, and would refuse a new option.
         Invocation::locked(if self.is_planning { &["--lock", "--hold"] } else { &["--lock"] })
     }
 }

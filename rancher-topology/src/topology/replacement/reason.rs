@@ -93,8 +93,6 @@ pub enum ReplacementReason {
         /// The MiB that are left.
         available: u64,
     },
-    /// `--templates` has a copy that lacks second ports.
-    OldTemplates,
     /// Compose would not recognise its container.
     OldCompose,
     /// Its template of compose.yaml fixes its host port.
@@ -170,7 +168,6 @@ impl ReplacementReason {
         Self::NotHealthy,
         Self::AnonymousVolume,
         Self::LowMemory { needed: 0, available: 0 },
-        Self::OldTemplates,
         Self::OldCompose,
         Self::FixedPort,
         Self::NoCopy,
@@ -267,8 +264,6 @@ impl ReplacementReason {
             Self::AnonymousVolume => ("anonymous-volume", StopsFirst, "its image has an anonymous volume",
                 Some("name it in `volumes`, and write `update: start-first`")),
             Self::LowMemory { .. } => ("low-memory", StopsFirst, "its node lacks the memory for a second container", None),
-            Self::OldTemplates => ("old-templates", NoSecondPort, "`--templates` has a copy that lacks second ports",
-                Some("repeat your edits in today's templates of HAProxy and `job.sh.j2`")),
             Self::OldCompose => ("old-compose", StartsTwice, "Compose would not recognise its container",
                 Some("install Compose 2.18 or later")),
             Self::FixedPort => ("fixed-port", StartsTwice, "its template of compose.yaml fixes its host port",

@@ -41,15 +41,13 @@ struct Limits<'a> {
 }
 
 impl Limits<'_> {
-    fn reasons(&self, container: &ServiceChange, service: &Service) -> [Option<Reason>; 10] {
+    fn reasons(&self, container: &ServiceChange, service: &Service) -> [Option<Reason>; 9] {
         let survey = self.input.survey;
         let machine = survey.of(self.node);
         let (state, pending, name) = (&machine.state, &machine.pending, &container.name);
         let changes_networks = pending.put.iter().any(InstalledPath::is_network_unit)
             && !pending.keeps_networks
             && !keeps_own_network(self.input, service);
-        let lacks_port =
-            service.second_port.is_some_and(|second| !pending.second_ports.contains(&second.port));
         let probe_of = |service: &Service| service.health.as_ref().map(|health| health.probe.clone());
         // A switch trusts the probe, while a drain waits for the check of the proxy.
         let changes_probe = service.may_also_stop_first()
@@ -60,8 +58,7 @@ impl Limits<'_> {
             changes_networks.then_some(Reason::NetworksChange),
             changes_ports(survey, service).then_some(Reason::PortsChange),
             self.lacks_memory.get(name.as_str()).copied(),
-            lacks_port.then_some(Reason::OldTemplates),
-            (!lacks_port && self.lacks_proxy(container, service)).then_some(Reason::ProxyNotReady),
+            self.lacks_proxy(container, service).then_some(Reason::ProxyNotReady),
             changes_probe.then_some(Reason::ProbeChanges),
             // A stand-in that stays would replace a container that Compose may leave alone.
             (container.effect == Effect::Finish).then_some(Reason::Interrupted),
