@@ -13,7 +13,6 @@ from mkdocs.structure.pages import Page
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parent.parent
 EXAMPLE = TOP / "examples/rendered/three-servers"
-MOVED = "# This page has moved\n"
 
 # A link inside code is no link, so the pattern consumes code too.
 CODE_OR_LINK = re.compile(
@@ -55,10 +54,8 @@ def github_address(path: str, config: MkDocsConfig) -> str:
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
-    """Leaves out the pages that only point onward, and adds the files from outside docs/."""
+    """Adds the files from outside docs/."""
     for page in files.documentation_pages():
-        if page.content_string.startswith(MOVED):
-            files.remove(page)
         for link in IMAGE.findall(page.content_string):
             path = in_repository(link, page)
             if not path.startswith("docs/") and (TOP / path).is_file() and files.get_file_from_path(path) is None:

@@ -94,7 +94,6 @@ mod product;
 mod provider;
 pub mod rancher;
 pub mod reach;
-mod renamed;
 pub mod rollout;
 pub mod scalar;
 #[doc(hidden)]

@@ -30,7 +30,7 @@ fn an_environment_equals_the_file_with_its_keys_written_in() {
         let mut topology = load_in(SHOP, Some(name)).unwrap();
         assert_eq!(topology.environment.take().as_deref(), Some(name));
         let [found, expected] =
-            [topology, load(expected).unwrap()].map(|own| rancher_gen::show::resolved(&own).to_yaml());
+            [topology, load(expected).unwrap()].map(|own| serde_json::to_string_pretty(&own).unwrap());
         assert_eq!(found, expected);
     }
 }

@@ -7,7 +7,7 @@ use std::sync::PoisonError;
 use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::support::examples::top;
-use crate::support::fixtures::readme::{MOVED, PAGES, anchors, pages, printed_links};
+use crate::support::fixtures::readme::{PAGES, anchors, pages, printed_links};
 use crate::support::tree::on_disk;
 
 #[test]
@@ -31,8 +31,7 @@ fn relative_links_and_anchors_resolve() {
                     .or_insert_with(|| anchors(&fs::read_to_string(&target).unwrap_or_default()))
                     .contains(anchor)
             };
-            let has_moved = fs::read_to_string(&target).is_ok_and(|text| text.starts_with(MOVED));
-            if !resolves || has_moved {
+            if !resolves {
                 broken.push(format!("{}: {link}", page.display()));
             }
         }
@@ -52,11 +51,6 @@ fn messages_link_to_sections_of_the_manual() {
                 let page = fs::read_to_string(top().join(path)).expect(link);
                 // `reference::` generates an anchor for each lint.
                 assert!(anchor == "{id}" || anchors(&page).contains(anchor), "{file}: {link}");
-                // That file says why it keeps its address.
-                assert!(
-                    !page.starts_with(MOVED) || file == "output/install/disk.rs",
-                    "{file}: {link} has moved"
-                );
             }
         }
         assert!(count > 0, "{folder}");

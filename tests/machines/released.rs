@@ -92,9 +92,7 @@ fn a_cluster_of_0_1_6_is_deployed_without_a_restart_and_rolled_back() {
 }
 
 /// Saves the survey of a dry run with a released program, and asserts that today's program plans that action from it.
-///
-/// With `UPDATE=1`, the survey replaces the one that `tests/it/released.rs` reads.
-pub(crate) fn assert_replays(cluster: &Cluster, version: &str, name: &str, words: &str, action: &str) {
+pub(crate) fn assert_replays(cluster: &Cluster, version: &str, words: &str, action: &str) {
     // No earlier release saves a survey.
     if version < "0.1.4" {
         return;
@@ -103,11 +101,6 @@ pub(crate) fn assert_replays(cluster: &Cluster, version: &str, name: &str, words
     let survey = fs::read_to_string(cluster.desk().join("survey.json")).unwrap();
     let plan = rancher_gen::deploy::replay(&survey).unwrap();
     assert!(plan.obstacles.is_empty() && plan.tasks.iter().any(|task| task.action == action), "{plan}");
-    if std::env::var_os("UPDATE").is_some() {
-        let folder = top().join("tests/released").join(version).join("surveys");
-        fs::create_dir_all(&folder).unwrap();
-        fs::write(folder.join(format!("{name}.json")), survey).unwrap();
-    }
 }
 
 /// Runs a command of a released program, which must succeed.
@@ -153,9 +146,9 @@ fn take_over_cluster_of(version: &str) {
     cluster.write(&versioned(1));
     released("deploy --yes --secrets secrets.env");
     cluster.write(&versioned(2));
-    assert_replays(&cluster, version, "release", "deploy", "run-job");
+    assert_replays(&cluster, version, "deploy", "run-job");
     let deployed = released("deploy --yes --format json");
-    assert_replays(&cluster, version, "rollback", "rollback", "install");
+    assert_replays(&cluster, version, "rollback", "install");
     let (status, rollback) = (released("status --format json"), released("rollback --dry-run --format json"));
     let before = starts();
 

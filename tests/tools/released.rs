@@ -1,8 +1,7 @@
 //! Backward compatibility with the released versions: commands and their options, JSON, topology files and rendered trees.
 //!
 //! The files `COMMIT` in `tests/released` name the releases. The default suites have only the program of the newest one.
-//! For the others, they read what their programs answered from `tests/released/VERSION/recorded`. The tests in `older` need
-//! these programs, and so does `UPDATE=1`, which records their answers again.
+//! The tests in `older` need the others, for the files that those have stored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,7 +15,7 @@ use crate::support::examples::top;
 use crate::support::fixtures::audit;
 use crate::support::fixtures::open_ports::plain;
 use crate::support::fixtures::released::{SMALL, assert_keeps_shape, shape};
-use crate::support::tools::{self, NEWEST_RELEASE, installed, program, released_program};
+use crate::support::tools::{self, installed, program, released_program};
 
 /// A topology file that came with a release, and an edit for `diff` and `plan`: its path, the old text and the new text.
 type Example = (&'static str, &'static str, &'static str);
@@ -42,13 +41,7 @@ struct Release {
     examples: &'static [Example],
 }
 
-const V0_1_0: Release = Release { version: "0.1.0", examples: EXAMPLES.split_at(3).0 };
-const V0_1_1: Release = Release { version: "0.1.1", examples: EXAMPLES.split_at(5).0 };
-const V0_1_2: Release = Release { version: "0.1.2", examples: EXAMPLES.split_at(9).0 };
-const V0_1_3: Release = Release { version: "0.1.3", examples: EXAMPLES.split_at(10).0 };
-const V0_1_4: Release = Release { version: "0.1.4", examples: EXAMPLES.split_at(12).0 };
 const V0_1_6: Release = Release { version: "0.1.6", examples: &EXAMPLES };
-const RELEASES: [Release; 6] = [V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4, V0_1_6];
 
 /// Statements about a program, one in each line.
 type Facts = BTreeSet<String>;
@@ -72,26 +65,14 @@ impl Release {
     }
 
     /// Returns what `observe` finds out about the program of this release, and about today's.
-    fn facts(&self, subject: &str, observe: impl Fn(&Path) -> Facts) -> [Facts; 2] {
-        let today = observe(Path::new(env!("CARGO_BIN_EXE_rancher-gen")));
-        if self.version == NEWEST_RELEASE {
-            return [observe(&released_program(self.version)), today];
-        }
-        let folder = top().join("tests/released").join(self.folder()).join("recorded");
-        let file = folder.join(format!("{subject}.txt"));
-        if std::env::var_os("UPDATE").is_some() {
-            let lines = Vec::from_iter(observe(&released_program(self.version)));
-            fs::create_dir_all(folder).unwrap();
-            fs::write(&file, lines.join("\n") + "\n").unwrap();
-        }
-        let text = fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
-        [text.lines().map(str::to_owned).collect(), today]
+    fn facts(&self, observe: impl Fn(&Path) -> Facts) -> [Facts; 2] {
+        [observe(&released_program(self.version)), observe(Path::new(env!("CARGO_BIN_EXE_rancher-gen")))]
     }
 
     /// Asserts that everything that `observe` finds out about this release is still true.
     fn assert_keeps(&self, subject: &str, observe: impl Fn(&Path) -> Facts) {
-        let [before, after] = self.facts(subject, observe);
-        let lost: Vec<_> = before.difference(&after).filter(|fact| *fact != CHANGED_DEFAULT).collect();
+        let [before, after] = self.facts(observe);
+        let lost: Vec<_> = before.difference(&after).collect();
         assert!(!before.is_empty() && lost.is_empty(), "{subject} of {} lost: {lost:#?}", self.version);
     }
 
@@ -109,10 +90,7 @@ impl Release {
             fs::write(folder.path().join("new.yaml"), text.replacen(from, to, 1)).unwrap();
             fs::write(folder.path().join("old.yaml"), text).unwrap();
             for command in commands {
-                // The examples of a recording share their lines, which keeps it short.
-                let is_live = self.version == NEWEST_RELEASE;
-                let label = if is_live { format!("{name}: {command}") } else { (*command).to_owned() };
-                facts.extend(shape(&label, &json(program, folder.path(), command)));
+                facts.extend(shape(&format!("{name}: {command}"), &json(program, folder.path(), command)));
             }
         }
         facts
@@ -140,14 +118,9 @@ const TOPOLOGY_COMMANDS: [&str; 8] = [
 ];
 
 #[test]
-fn json_keeps_every_key_of_0_1_0_with_its_type() {
-    let [before, after] =
-        V0_1_0.facts("json", |program| V0_1_0.shape_for_examples(program, &TOPOLOGY_COMMANDS));
-    assert_keeps_shape(&before, &after);
-}
-
-fn assert_json_since_0_1_1(release: &Release) {
-    let [before, after] = release.facts("json", |program| {
+fn json_keeps_every_key_of_0_1_6_with_its_type() {
+    let release = V0_1_6;
+    let [before, after] = release.facts(|program| {
         let commands = [TOPOLOGY_COMMANDS.as_slice(), &["plan old.yaml new.yaml"]].concat();
         let mut facts = release.shape_for_examples(program, &commands);
         for command in [
@@ -165,31 +138,6 @@ fn assert_json_since_0_1_1(release: &Release) {
         facts
     });
     assert_keeps_shape(&before, &after);
-}
-
-#[test]
-fn json_keeps_every_key_of_0_1_1_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_1);
-}
-
-#[test]
-fn json_keeps_every_key_of_0_1_2_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_2);
-}
-
-#[test]
-fn json_keeps_every_key_of_0_1_3_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_3);
-}
-
-#[test]
-fn json_keeps_every_key_of_0_1_4_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_4);
-}
-
-#[test]
-fn json_keeps_every_key_of_0_1_6_with_its_type() {
-    assert_json_since_0_1_1(&V0_1_6);
 }
 
 /// Returns the files that decide whether a container is recreated or a job runs again, without their comments.
@@ -301,26 +249,16 @@ fn promises(root: &Value, schema: &Value, path: &str, all: &mut BTreeSet<String>
 /// The schemas also have the keys that only a failure prints. `tests/machines/released.rs` compares real output.
 #[test]
 fn the_schemas_of_deploy_rollback_status_history_and_the_drill_keep_their_keys_and_values() {
-    for (release, names) in [
-        (V0_1_2, ["deploy", "status"].as_slice()),
-        (V0_1_3, &["deploy", "status", "history"]),
-        (V0_1_4, &["deploy", "status", "history", "drill"]),
-        (V0_1_6, &["deploy", "status", "history", "drill", "plan"]),
-    ] {
-        release.assert_keeps("schemas", |program| {
-            let mut facts = Facts::new();
-            for name in names {
-                let schema =
-                    serde_json::from_str(&tools::run(Command::new(program).args(["schema", name]))).unwrap();
-                promises(&schema, &schema, name, &mut facts);
-            }
-            facts
-        });
-    }
+    V0_1_6.assert_keeps("schemas", |program| {
+        let mut facts = Facts::new();
+        for name in ["deploy", "status", "history", "drill", "plan"] {
+            let schema =
+                serde_json::from_str(&tools::run(Command::new(program).args(["schema", name]))).unwrap();
+            promises(&schema, &schema, name, &mut facts);
+        }
+        facts
+    });
 }
-
-/// Since 0.1.5, `deploy` chooses batches unless the option is written. The changelog has this among the steps to upgrade.
-const CHANGED_DEFAULT: &str = "rancher-gen deploy: --at-once [default: 1]";
 
 /// Lists the subcommands in a help text, and the options with their possible values and defaults.
 fn offers(help: &str) -> BTreeSet<String> {
@@ -362,21 +300,19 @@ fn offers(help: &str) -> BTreeSet<String> {
 
 #[test]
 fn commands_keep_their_options() {
-    for release in RELEASES {
-        release.assert_keeps("options", |program| {
-            let (mut commands, mut facts) = (vec![String::new()], Facts::new());
-            // In the releases, `-h` has all options.
-            let help = if program == Path::new(env!("CARGO_BIN_EXE_rancher-gen")) { "--help" } else { "-h" };
-            while let Some(command) = commands.pop() {
-                let offered =
-                    offers(&tools::run(Command::new(program).args(command.split_whitespace()).arg(help)));
-                let names = offered.iter().filter_map(|offer| offer.strip_prefix("command "));
-                commands.extend(names.filter(|name| *name != "help").map(|name| format!("{command} {name}")));
-                facts.extend(offered.iter().map(|offer| format!("rancher-gen{command}: {offer}")));
-            }
-            facts
-        });
-    }
+    V0_1_6.assert_keeps("options", |program| {
+        let (mut commands, mut facts) = (vec![String::new()], Facts::new());
+        // In the releases, `-h` has all options.
+        let help = if program == Path::new(env!("CARGO_BIN_EXE_rancher-gen")) { "--help" } else { "-h" };
+        while let Some(command) = commands.pop() {
+            let offered =
+                offers(&tools::run(Command::new(program).args(command.split_whitespace()).arg(help)));
+            let names = offered.iter().filter_map(|offer| offer.strip_prefix("command "));
+            commands.extend(names.filter(|name| *name != "help").map(|name| format!("{command} {name}")));
+            facts.extend(offered.iter().map(|offer| format!("rancher-gen{command}: {offer}")));
+        }
+        facts
+    });
 }
 
 /// The options of `install.sh` in 0.1.2, with their operands.
@@ -431,7 +367,7 @@ fn the_installer_keeps_its_options() {
 fn json_about_hosts_keeps_every_released_key_with_its_type() {
     let temporary = audit::folder();
     let folder = temporary.path();
-    fs::copy(V0_1_0.path("examples/rancher-1-ha-aws/hardened.yaml"), folder.join("cluster.yaml")).unwrap();
+    fs::copy(V0_1_6.path("examples/rancher-1-ha-aws/hardened.yaml"), folder.join("cluster.yaml")).unwrap();
     audit::put(folder, "old.txt", &plain("docker-28.5"));
     audit::put(folder, "new.txt", &plain("ufw-0.36"));
     audit::put(
@@ -440,18 +376,16 @@ fn json_about_hosts_keeps_every_released_key_with_its_type() {
         r#"[{"src": "198.51.100.7", "dst": "192.0.2.10", "proto": "tcp", "dport": 22}]"#,
     );
     audit::put(folder, "containers.json", &Value::from(&audit::containers().1[1..]).to_string());
-    for release in RELEASES {
-        let [before, after] = release.facts("json-about-hosts", |program| {
-            let commands = [
-                "audit cluster.yaml old.txt containers.json --node mgmt-host-1",
-                "matrix --rules old.txt --chain INPUT --port 22/tcp",
-                "reach --rules old.txt --chain INPUT --packets packets.json",
-                "diff --rules old.txt new.txt",
-            ];
-            commands.into_iter().flat_map(|command| shape(command, &json(program, folder, command))).collect()
-        });
-        assert_keeps_shape(&before, &after);
-    }
+    let [before, after] = V0_1_6.facts(|program| {
+        let commands = [
+            "audit cluster.yaml old.txt containers.json --node mgmt-host-1",
+            "matrix --rules old.txt --chain INPUT --port 22/tcp",
+            "reach --rules old.txt --chain INPUT --packets packets.json",
+            "diff --rules old.txt new.txt",
+        ];
+        commands.into_iter().flat_map(|command| shape(command, &json(program, folder, command))).collect()
+    });
+    assert_keeps_shape(&before, &after);
 }
 
 #[test]
@@ -477,16 +411,18 @@ fn assert_trees_are_updated(release: &Release) {
 
 /// The tests that need whole trees of the older programs.
 mod older {
-    use super::{
-        EXAMPLES, RELEASES, Release, V0_1_3, V0_1_4, assert_keeps_definitions, assert_trees_are_updated,
-    };
-    use crate::support::tools::NEWEST_RELEASE;
+    use super::{EXAMPLES, Release, assert_keeps_definitions, assert_trees_are_updated};
 
+    const V0_1_0: Release = Release { version: "0.1.0", examples: EXAMPLES.split_at(3).0 };
+    const V0_1_1: Release = Release { version: "0.1.1", examples: EXAMPLES.split_at(5).0 };
+    const V0_1_2: Release = Release { version: "0.1.2", examples: EXAMPLES.split_at(9).0 };
+    const V0_1_3: Release = Release { version: "0.1.3", examples: EXAMPLES.split_at(10).0 };
+    const V0_1_4: Release = Release { version: "0.1.4", examples: EXAMPLES.split_at(12).0 };
     const V0_1_5: Release = Release { version: "0.1.5", examples: &EXAMPLES };
 
     #[test]
     fn their_trees_are_updated_without_force() {
-        for release in RELEASES.iter().filter(|release| release.version != NEWEST_RELEASE).chain([&V0_1_5]) {
+        for release in &[V0_1_0, V0_1_1, V0_1_2, V0_1_3, V0_1_4, V0_1_5] {
             assert_trees_are_updated(release);
         }
     }

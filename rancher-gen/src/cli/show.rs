@@ -3,7 +3,8 @@
 use clap::ValueEnum;
 use rancher_gen::exit::Exit;
 use rancher_gen::output::install::add_patroni_texts;
-use rancher_gen::show::{Shown, resolved};
+use rancher_gen::show::to_yaml;
+use rancher_topology::shown::{Shown, resolved};
 
 use super::Failure;
 use super::input::Input;
@@ -33,7 +34,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     add_patroni_texts(&mut topology)?;
     let shown = resolved(&topology);
     let text = match args.format {
-        Format::Yaml => for_people(shown).to_yaml(),
+        Format::Yaml => to_yaml(&for_people(shown)),
         Format::Json => super::json(&shown),
     };
     super::print(&text)?;

@@ -56,21 +56,18 @@ use crate::tree::{File, InvalidPath, Mode, Taken, Tree};
 /// Returns every built-in output, in the order in which they are rendered.
 #[must_use]
 pub fn built_in() -> Vec<&'static dyn Output> {
-    ALL.to_vec()
+    vec![
+        &compose::Compose,
+        &rancher::Rancher,
+        &iptables::Iptables,
+        &systemd::Systemd,
+        &install::Install,
+        &probe::Probe,
+        &terraform::Terraform,
+        &docs::Docs,
+        &ansible::Ansible,
+    ]
 }
-
-/// The built-in outputs of version 0.1.4. Its length is part of its type, so only [`built_in`] has later ones.
-pub const ALL: [&dyn Output; 9] = [
-    &compose::Compose,
-    &rancher::Rancher,
-    &iptables::Iptables,
-    &systemd::Systemd,
-    &install::Install,
-    &probe::Probe,
-    &terraform::Terraform,
-    &docs::Docs,
-    &ansible::Ansible,
-];
 
 /// A generator for one kind of file, such as compose files or Terraform. Pass your own to [`render_with`].
 ///

@@ -16,7 +16,9 @@ pub(super) struct Folder {
 
 /// Returns the paths at which a folder can override a built-in file.
 pub(super) fn override_paths() -> BTreeSet<String> {
-    files::templates().flat_map(|(path, _)| [path.to_owned(), script::template_name(path).into_owned()]).collect()
+    files::templates()
+        .flat_map(|(path, _)| [path.to_owned(), script::template_name(path).into_owned()])
+        .collect()
 }
 
 pub(super) fn read(folder: &Path) -> Result<Folder, TemplateError> {

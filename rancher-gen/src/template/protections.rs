@@ -42,7 +42,11 @@ const PROTECTIONS: &[Protection] = &[
         text: "http-request replace-path",
         loss: "a site with `strip-path` gets the wrong paths",
     },
-    Protection { templates: HAPROXY, text: ":second ", loss: "a site is down after a release at its second port" },
+    Protection {
+        templates: HAPROXY,
+        text: ":second ",
+        loss: "a site is down after a release at its second port",
+    },
     Protection {
         templates: &["haproxy/initial.state.j2"],
         text: ":second ",

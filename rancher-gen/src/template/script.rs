@@ -32,7 +32,7 @@ pub(super) fn template<'t>(path: &str, text: &'t str) -> Cow<'t, str> {
     format!("{{% raw %}}\n{lines}{{% endraw %}}\n").into()
 }
 
-fn is_plain(path: &str) -> bool {
+pub(super) fn is_plain(path: &str) -> bool {
     path.rsplit('.').next() == Some("sh")
 }
 
@@ -55,6 +55,8 @@ pub(super) fn missing_functions(template: &str, replacement: &str) -> Vec<&'stat
 }
 
 fn functions(script: &str) -> impl Iterator<Item = &str> {
-    let is_name = |word: &&str| !word.is_empty() && word.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_');
+    let is_name = |word: &&str| {
+        !word.is_empty() && word.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_')
+    };
     script.lines().filter_map(|line| Some(line.split_once("()")?.0.trim_end())).filter(is_name)
 }

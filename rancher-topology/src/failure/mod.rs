@@ -42,7 +42,6 @@ use crate::diagnostic::nearest;
 use crate::document::ProductReplication;
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
 use crate::names::{NameError, Names};
-use crate::renamed::renamed_type;
 use crate::scalar::Name;
 use crate::topology::{
     DatabaseId, ListenerRule, LoadBalancerId, MeshId, NodeId, ServiceId, ServiceKind, SubnetId, Topology,
@@ -50,8 +49,6 @@ use crate::topology::{
 use places::Places;
 use requirements::Requirements;
 use wiring::Wiring;
-
-renamed_type!(Answer => SmallestFailures);
 
 /// A zone of a simulated topology.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -25,21 +25,10 @@ pub(crate) use neighbours::resolves;
 use crate::collections::OrderByKey as _;
 use crate::diagnostic::Span;
 use crate::document::Scope;
-use crate::renamed::{renamed_enums, renamed_type};
 use crate::scalar::{PortRange, Ports};
 use crate::topology::{
     DatabaseId, ExternalId, LoadBalancerId, MeshId, OverlayId, PoolId, ServiceId, Topology,
 };
-
-renamed_enums!(Party => FlowEndpoint, End => ConnectionEndpoint, Answerer => PortOwner);
-renamed_type!(Answer => PortBinding);
-
-/// The former name of [`bindings_at`].
-#[deprecated = "renamed to `bindings_at`"]
-#[must_use]
-pub fn answers_at(topology: &Topology, pool: PoolId, ports: Ports) -> Vec<PortBinding> {
-    bindings_at(topology, pool, ports)
-}
 
 /// The client or server of a [`Flow`]. A service or pool represents all its containers or nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -201,12 +190,6 @@ impl FlowGraph {
     /// All clients and servers, without duplicates and in a stable order.
     pub fn endpoints(&self) -> impl Iterator<Item = FlowEndpoint> + '_ {
         self.vertices.keys().copied()
-    }
-
-    /// The former name of [`Self::endpoints`].
-    #[deprecated = "renamed to `endpoints`"]
-    pub fn parties(&self) -> impl Iterator<Item = FlowEndpoint> + '_ {
-        self.endpoints()
     }
 
     /// The flows that an endpoint opens.

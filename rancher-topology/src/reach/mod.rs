@@ -47,12 +47,8 @@ use crate::policy::{
     Direction, EffectiveRule, Endpoints, Gates, Member, RulePeer, SecurityPolicy, ServiceRange, Services,
     Unfixed,
 };
-use crate::renamed::{renamed_enums, renamed_type};
 use crate::scalar::{PortRange, Ports, Protocol};
 use crate::topology::{Endpoint, LoadBalancer, NodeId, PoolId, ServiceId, Topology};
-
-renamed_enums!(Whom => ReachEndpoint);
-renamed_type!(Answer => Reachability);
 
 /// The role of an endpoint in a query. A server has the queried ports, or `None` for any port.
 #[derive(Clone, Copy)]

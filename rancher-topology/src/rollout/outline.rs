@@ -1,6 +1,4 @@
 //! The view of a list of steps as a [`Plan`], and the check of the states between them.
-//!
-//! It takes any list of steps. `Plan::between` calls the phases in `planning`, and has no logic for steps of its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;

@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::planning::{Change, Effect, Outline, ServiceChange, sequence, stages};
 use super::{Fate, Folder, Interruption, JobRun, Unchecked};
 use crate::change::resources::lost_machines;
 use crate::change::{DataChange, Moves};
 use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
-use crate::topology::{InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use crate::topology::{InstanceId, NodeId, ServiceId, StartedBy, Topology};
 
 /// The steps that bring a cluster from one topology to another, and what they interrupt.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -98,57 +97,6 @@ pub struct ChangedFiles {
 }
 
 impl Plan {
-    /// Plans the way from one topology to another. `files` has an entry for each node of the new topology whose rendered files
-    /// differ.
-    ///
-    /// It knows no state of the nodes. `rancher_gen::deploy::plan` adds the phases that need one, such as those of Kubernetes.
-    #[must_use]
-    pub fn between(old: &Topology, new: &Topology, files: &BTreeMap<NodeId, ChangedFiles>) -> Self {
-        Self::ordered(old, new, files, &[], &[])
-    }
-
-    /// Plans like [`Plan::between`], but updates the nodes in `first` before the other nodes, and those in `last` after
-    /// them in the given order. A node in both lists is among the first. A new `haproxy` node always follows the other
-    /// nodes of its load balancer.
-    #[must_use]
-    pub fn ordered(
-        old: &Topology,
-        new: &Topology,
-        files: &BTreeMap<NodeId, ChangedFiles>,
-        first: &[NodeId],
-        last: &[NodeId],
-    ) -> Self {
-        let before = earlier_nodes(old, new);
-        let none = ChangedFiles::default();
-        let (mut changes, mut due) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
-        for node in sequence(new, &|node| before.contains_key(&node), first, last) {
-            let known = before.get(&node).map(|node| containers_on(old, *node));
-            let Some(changed) = files.get(&node).or(known.is_none().then_some(&none)) else { continue };
-            for job in new.jobs_on(node).into_iter().map(|one| new[one].service) {
-                if new[job].runs_once() && (known.is_none() || changed.jobs.contains(new[job].name.as_str()))
-                {
-                    due.entry(job).or_default().push(node);
-                }
-            }
-            let mut change = changed.effects(new, node, known);
-            change.choose_replacements(new, &|_, _, replacement| replacement);
-            changes.push(change);
-        }
-        let mut outline = Outline::new(old, new);
-        for (batch, job) in stages(new, changes.clone(), due, false, &|_| false) {
-            for change in batch.iter().flat_map(|one| one.rounds(new, &|_| true)) {
-                outline.install(&change.with_clients(new));
-            }
-            if let Some((job, node)) = job {
-                outline.run(job, node);
-            }
-        }
-        for change in changes.iter().filter(|one| !one.outdated.is_empty()) {
-            outline.restart(change.node, &change.with_clients(new).outdated);
-        }
-        outline.check(!before.is_empty() && files.values().any(|changed| changed.firewall))
-    }
-
     /// True if every state between two steps was checked, and none interrupts a service or endangers its data.
     ///
     /// The effects of `terraform apply` on resources are in [`ResourceChanges`](crate::change::resources::ResourceChanges).
@@ -164,34 +112,6 @@ impl Plan {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.steps.is_empty() && self.data.is_empty()
-    }
-}
-
-impl ChangedFiles {
-    /// Returns the effects on a node. `before` has its containers, unless it is new.
-    fn effects(&self, new: &Topology, node: NodeId, before: Option<BTreeMap<Name, InstanceId>>) -> Change {
-        let mut change =
-            Change { is_new: before.is_none(), firewall: self.firewall, ..Change::without_effects(node) };
-        let mut before = before.unwrap_or_default();
-        let is_recreated = |instance| self.recreated.contains(new.container_name(instance).as_str());
-        for (name, instance) in containers_on(new, node) {
-            // A container cannot stay in the network namespace of one that is gone.
-            let owner = match new[new[instance].service].network {
-                ServiceNetwork::Of(owner) => new.instance_on(owner, node),
-                _ => None,
-            };
-            if before.remove(&name).is_none() {
-                change.services.push(ServiceChange::new(&name, Effect::Start));
-            } else if is_recreated(instance) || owner.is_some_and(is_recreated) {
-                change.services.push(ServiceChange::new(&name, Effect::Replace));
-            } else if self.certificates.contains(name.as_str()) {
-                change.services.push(ServiceChange::new(&name, Effect::Restart));
-            } else if self.configured.contains(name.as_str()) {
-                change.outdated.push(ServiceChange::new(&name, Effect::Restart));
-            }
-        }
-        change.services.extend(before.keys().map(|name| ServiceChange::new(name, Effect::Remove)));
-        change
     }
 }
 

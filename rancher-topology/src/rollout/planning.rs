@@ -1,8 +1,6 @@
-//! The phases of the planner that need no reports of nodes. rancher-gen and [`Plan::ordered`] share them.
+//! The phases of the planner that need no reports of nodes.
 //!
 //! This module is not stable.
-//!
-//! [`Plan::ordered`]: super::Plan::ordered
 
 use std::collections::{BTreeMap, BTreeSet};
 

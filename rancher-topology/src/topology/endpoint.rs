@@ -131,15 +131,6 @@ impl Topology {
         }
     }
 
-    /// The former name of [`Self::endpoints_named`].
-    ///
-    /// # Errors
-    /// The same as [`Self::endpoints_named`].
-    #[deprecated = "renamed to `endpoints_named`"]
-    pub fn places_named(&self, word: &str) -> Result<Vec<Endpoint>, EndpointError> {
-        self.endpoints_named(word)
-    }
-
     fn on_node(&self, what: &str, node: &str) -> Result<Vec<Endpoint>, EndpointError> {
         let Some(id) = self.node_named(node) else {
             let near = nearest(node, self.nodes.iter().map(|node| node.name.as_str()));

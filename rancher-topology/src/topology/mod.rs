@@ -122,11 +122,8 @@ pub use workloads::Workload;
 
 use crate::document::Scheme;
 pub use crate::provider::arn::partition;
-use crate::renamed::renamed_enums;
 pub use crate::scalar::interpolation::SecretReference;
 use crate::scalar::{Name, Text};
-
-renamed_enums!(Place => Endpoint, NoPlace => EndpointError, Destination => TrafficTarget, Required => Dependency);
 
 /// Defines handle types. A handle is an index, and is valid only for the topology that it came from.
 macro_rules! handles {

@@ -1,13 +1,13 @@
 //! The order in which nodes are updated.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use proptest::prelude::*;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::Thing;
 use rancher_topology::load;
-use rancher_topology::rollout::{Action, ActiveCheck, ChangedFiles, Plan, Reason, Step, active_check, order};
+use rancher_topology::rollout::planning::{Change, Effect, Outline, ServiceChange, sequence};
+use rancher_topology::rollout::{Action, ActiveCheck, Plan, Reason, Step, active_check, order};
 use rancher_topology::topology::{NodeId, Topology};
 
 use crate::arbitrary;
@@ -98,9 +98,9 @@ fn steps_of(topology: &Topology, plan: &Plan) -> String {
 fn chosen_nodes_come_first_or_last_and_the_interruptions_follow() {
     let topology = cluster(&["db: {image: d:1, placement: n-2}"]);
     let n: Vec<NodeId> = topology.node_ids().collect();
-    let plan = Plan::ordered(&topology, &topology, &everything(&topology), &[n[4], n[3]], &[n[1], n[3]]);
+    let plan = replacing_everything(&topology, &[n[4], n[3]], &[n[1], n[3]]);
     assert_eq!(steps_of(&topology, &plan), "n-5 n-4 n-1 n-3 n-2");
-    let reversed = Plan::ordered(&topology, &topology, &everything(&topology), &[], &[n[2], n[0]]);
+    let reversed = replacing_everything(&topology, &[], &[n[2], n[0]]);
     assert_eq!(steps_of(&topology, &reversed), "n-2 n-4 n-5 n-3 n-1");
     assert_eq!(plan.interruptions[0].steps, Some((4, 4)));
 }
@@ -117,14 +117,14 @@ load-balancers:
         load(&text).unwrap()
     };
     let (old, new) = (with(2), with(4));
-    let mut files = everything(&new);
-    files.retain(|node, _| new[*node].name.starts_with("lb"));
-    assert_eq!(steps_of(&new, &Plan::between(&old, &new, &files)), "lb-2 lb-1 lb-3 lb-4");
+    let proxies = |first: &[NodeId], last: &[NodeId]| {
+        let nodes = sequence(&new, &|node| old.node_named(&new[node].name).is_some(), first, last);
+        let names = nodes.into_iter().map(|node| new[node].name.as_str());
+        names.filter(|name| name.starts_with("lb")).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(proxies(&[], &[]), "lb-2 lb-1 lb-3 lb-4");
     let [second, third] = ["lb-2", "lb-3"].map(|name| new.node_named(name).unwrap());
-    assert_eq!(
-        steps_of(&new, &Plan::ordered(&old, &new, &files, &[third], &[second])),
-        "lb-1 lb-2 lb-3 lb-4"
-    );
+    assert_eq!(proxies(&[third], &[second]), "lb-1 lb-2 lb-3 lb-4");
 }
 
 #[test]
@@ -188,15 +188,17 @@ fn services() -> impl Strategy<Value = String> {
     })
 }
 
-/// All containers of all nodes are created again.
-fn everything(topology: &Topology) -> BTreeMap<NodeId, ChangedFiles> {
-    let changed = |node| {
-        let mut changed = ChangedFiles::default();
-        let instances = topology.instances_on(node).iter();
-        changed.recreated = instances.map(|one| topology.container_name(*one).to_string()).collect();
-        (node, changed)
-    };
-    topology.node_ids().map(changed).collect()
+/// Replaces all containers of all nodes.
+fn replacing_everything(topology: &Topology, first: &[NodeId], last: &[NodeId]) -> Plan {
+    let mut outline = Outline::new(topology, topology);
+    for node in sequence(topology, &|_| true, first, last) {
+        let mut change: Change = Change::without_effects(node);
+        for instance in topology.instances_on(node) {
+            change.services.push(ServiceChange::new(&topology.container_name(*instance), Effect::Replace));
+        }
+        outline.install(&change);
+    }
+    outline.check(false)
 }
 
 proptest! {
@@ -215,7 +217,7 @@ proptest! {
     #[test]
     fn a_plan_from_a_topology_to_itself_is_empty(text in arbitrary::document()) {
         let Ok(topology) = load(&text) else { return Ok(()) };
-        let plan = Plan::between(&topology, &topology, &BTreeMap::new());
+        let plan = Outline::new(&topology, &topology).check(false);
         prop_assert!(plan.is_empty(), "{plan:?}");
         prop_assert!(plan.interruptions.is_empty(), "{plan:?}");
     }
@@ -223,7 +225,7 @@ proptest! {
     #[test]
     fn no_step_takes_more_members_than_a_service_can_lose(text in services()) {
         let topology = load(&text).unwrap();
-        let plan = Plan::between(&topology, &topology, &everything(&topology));
+        let plan = replacing_everything(&topology, &[], &[]);
         let mut nodes: Vec<NodeId> = Vec::new();
         for step in &plan.steps {
             let Action::Update(node) = step.action else { panic!("{step:?}") };

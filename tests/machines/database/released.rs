@@ -52,7 +52,7 @@ fn three_servers_of_0_1_6_keep_their_mesh_leader_orders_and_backups() {
     let roles = shop.assert_whole();
     shop.customer.leave_all();
     released(&shop, "run backup-db");
-    assert_replays(&shop.cluster, "0.1.6", "restart-database", "restart db", "restart");
+    assert_replays(&shop.cluster, "0.1.6", "restart db", "restart");
     let (before, status) = (running(&shop), released(&shop, "status --format json"));
 
     assert_says(&shop.deploy(""), "all services stay available");

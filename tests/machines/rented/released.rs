@@ -85,7 +85,7 @@ fn take_over_site_of(version: &str) {
     page("/fill");
     on_node("docker exec uploads sh -c 'echo saved >/data/file'");
     released("run backup-uploads");
-    assert_replays(cluster, version, "restore", "restore uploads", "restore");
+    assert_replays(cluster, version, "restore uploads", "restore");
     edit(2);
     let deployed = released("deploy --yes --format json");
     let reports = ["status", "history", "rollback --dry-run"]

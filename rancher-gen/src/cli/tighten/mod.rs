@@ -8,9 +8,9 @@ use clap::ValueEnum;
 use rancher_gen::exit::Exit;
 use rancher_gen::report::Source;
 use rancher_gen::report::place::Lines;
-use rancher_gen::show::resolved;
 use rancher_topology::document;
 use rancher_topology::policy::Endpoints;
+use rancher_topology::shown::resolved;
 use rancher_topology::tighten::{Admitted, Because, RulePackets, RuleWords, Tightened, Widened, tighten_in};
 
 use super::input::{Input, Text};
@@ -79,9 +79,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 /// Refuses an edit that changes the rules of another environment, unless that environment needs the same edit.
 fn spare_other_environments(before: &str, after: &str) -> Result<(), Failure> {
     for name in document::environments(before) {
-        let shown = |text: &str| {
-            rancher_topology::load_in(text, Some(&name)).ok().map(|own| resolved(&own).to_yaml())
-        };
+        let shown = |text: &str| rancher_topology::load_in(text, Some(&name)).ok().map(|own| resolved(&own));
         let wanted = || tighten_in(before, Some(&name)).ok().map(|own| own.text);
         let now = shown(after);
         if now != shown(before) && now != wanted().as_deref().and_then(shown) {

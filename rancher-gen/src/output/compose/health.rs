@@ -52,7 +52,7 @@ pub(super) fn arguments(
 ///
 /// # Errors
 /// Fails if the HTTP path cannot be quoted for a shell.
-fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
+pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
     let header = |before: &str, after: &str| {
         health.host.as_ref().map_or_default(|host| format!("{before}Host: {host}{after}"))
     };

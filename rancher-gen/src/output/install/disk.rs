@@ -35,10 +35,9 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         size: disk.size,
         units,
         since_230: pool.systemd >= 230,
-        // This page only points onward. Another address would change `disk.sh` on each node with a data disk.
         manual: concat!(
             env!("CARGO_PKG_REPOSITORY"),
-            "/blob/main/docs/aws-disks.md#add-a-disk-to-running-nodes"
+            "/blob/main/docs/aws/disks.md#add-a-disk-to-running-nodes"
         ),
     };
     let folder = format!("nodes/{}", topology[node].name);

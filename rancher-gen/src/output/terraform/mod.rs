@@ -40,7 +40,6 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering};
 use crate::quote::Unquotable;
 use crate::template::Raw;
-use crate::tree::Mode;
 pub use addresses::{address_of, described_address, target_group_address};
 pub(crate) use digests::Digests;
 pub use digests::is_release;
@@ -138,8 +137,8 @@ impl Output for Terraform {
         let named = !view.databases.is_empty() || !view.load_balancers.is_empty();
         let files = [
             ("versions.tf", true),
-("variables.tf", true),
-("provider.tf", !topology.network.terraform_module),
+            ("variables.tf", true),
+            ("provider.tf", !topology.network.terraform_module),
             ("environment.tf", view.environment.is_some()),
             ("moved.tf", !view.moves.is_empty()),
             ("network.tf", is_ours),

@@ -1,14 +1,20 @@
-//! A small YAML printer, needed because serialisers cannot write comments.
+//! The resolved topology as YAML, with every default and its reason. Serialisers cannot write these comments.
+//!
+//! The output uses the keys of the topology file and adds the omitted values. It is not a valid topology file, because
+//! it also lists derived data: nodes, tunnels and placements.
 
 use std::fmt::Write as _;
 
-use super::Shown;
+use rancher_topology::shown::Shown;
+
 use crate::quote;
 
 /// The maximum width of an inline list, in characters.
 const LINE: usize = 100;
 
-pub(super) fn print(shown: &Shown) -> String {
+/// Formats a value as YAML. Each default has a comment with its reason.
+#[must_use]
+pub fn to_yaml(shown: &Shown) -> String {
     let mut out = String::new();
     block(&mut out, shown, 0);
     out
@@ -121,7 +127,7 @@ fn scalar(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Shown;
+    use super::Shown;
     use super::scalar;
 
     #[test]
@@ -150,7 +156,7 @@ mod tests {
             ),
         ]);
         assert_eq!(
-            map.to_yaml(),
+            super::to_yaml(&map),
             "stated: a\ntaken: b # assumed: not set\nlist:\n  - one: 1\n    two: [true]\n"
         );
     }
