@@ -32,7 +32,6 @@ pub use bundle::Bundle;
 pub(crate) use installer::Installer;
 pub(crate) use protocol::Nodes;
 pub use protocol::Prerequisite;
-pub(crate) use protocol::state::service_of;
 
 use self::protocol::failure::Problem;
 use self::protocol::reports::Status;

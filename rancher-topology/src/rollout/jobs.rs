@@ -145,13 +145,6 @@ fn has(names: &[Name], name: &str) -> bool {
     names.iter().any(|own| own.as_str() == name)
 }
 
-/// Finds the service of a container, whose name can end in a number: `web_2`.
-fn service_of(topology: &Topology, container: &str) -> Option<ServiceId> {
-    let named = |name: &str| topology.service_ids().find(|id| topology[*id].name.as_str() == name);
-    named(container)
-        .or_else(|| named(container.trim_end_matches(|one: char| one.is_ascii_digit()).strip_suffix('_')?))
-}
-
 /// The run of a job on a node, or the update of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -202,8 +195,9 @@ pub fn turns(
         for mut update in take(&mut later) {
             let (node, mut held) = (update.node, names(update.node, &is_waiting));
             if !is_needed(&update) || update.has_room(topology, &held) {
-                let stays =
-                    |name: &&String| service_of(topology, name).map_or(may_rename, |id| is_waiting(&id));
+                let stays = |name: &&String| {
+                    topology.service_of_container(name).map_or(may_rename, |id| is_waiting(&id))
+                };
                 held.extend(update.removed.iter().filter(stays).filter_map(|name| name.parse().ok()));
             }
             if held.is_empty() {

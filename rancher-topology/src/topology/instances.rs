@@ -70,6 +70,27 @@ impl Topology {
         }
     }
 
+    /// Finds the service of a container or a host process, by the name that a node reports.
+    ///
+    /// A container of an earlier version counts too, if it has the service's name with or without a number: `web_2`.
+    #[must_use]
+    pub fn service_of_container(&self, container: &str) -> Option<ServiceId> {
+        let is_stated = |id: &ServiceId| self[*id].options.container_name.as_deref() == Some(container);
+        self.service_ids()
+            .find(is_stated)
+            .or_else(|| self.service_named(container))
+            .or_else(|| self.service_named(without_number(container)))
+    }
+
+    /// Returns the name of a container's service. For a service that is gone, that is the container's name without a number.
+    #[must_use]
+    pub fn service_name_of<'a>(&'a self, container: &'a str) -> &'a str {
+        match self.service_of_container(container) {
+            Some(id) => &self[id].name,
+            None => without_number(container),
+        }
+    }
+
     /// The network namespace that an instance is in.
     #[must_use]
     pub fn namespace_of(&self, instance: InstanceId) -> Namespace {
@@ -179,5 +200,14 @@ impl Topology {
             EnvironmentValue::HostOf(database) => self[*database].host_name(&self.network),
             EnvironmentValue::PortOf(database) => self[*database].port.to_string(),
         })
+    }
+}
+
+fn without_number(container: &str) -> &str {
+    match container.rsplit_once('_') {
+        Some((service, number)) if !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()) => {
+            service
+        }
+        _ => container,
     }
 }

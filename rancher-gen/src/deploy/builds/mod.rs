@@ -17,7 +17,6 @@ use super::survey::Survey;
 use crate::answers::failure::words::listed;
 use crate::remote::protocol::images::{PulledImages, TaggedBuild};
 use crate::remote::protocol::state::NodeState;
-use crate::remote::service_of;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Builds {
@@ -198,7 +197,7 @@ pub(super) fn running(topology: &Topology, survey: &Survey) -> Vec<Build> {
     let mut ids_by_image: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
     for state in survey.machines.iter().map(|machine| &machine.state) {
         for running in &state.running_builds {
-            let image_in_file = image_of_service.get(service_of(&running.container)).copied();
+            let image_in_file = image_of_service.get(topology.service_name_of(&running.container)).copied();
             if let Some(image) = state.image_of(&running.container).or(image_in_file) {
                 ids_by_image.entry((image, &state.architecture)).or_default().insert(&running.build);
             }

@@ -7,23 +7,17 @@ use std::time::{Duration, Instant};
 use rancher_topology::Topology;
 
 use crate::deploy::step::{Effect, ServiceChange};
-use crate::remote::{locked, service_of};
+use crate::remote::locked;
 
 pub(super) struct Pauses<'a> {
-    delays: BTreeMap<&'a str, Duration>,
+    topology: &'a Topology,
     /// The time at which each service last became healthy on a node.
     started: Mutex<BTreeMap<&'a str, Instant>>,
 }
 
 impl<'a> Pauses<'a> {
     pub(super) fn new(topology: &'a Topology) -> Self {
-        let mut delays = BTreeMap::new();
-        for service in &topology.services {
-            if let Some(delay) = service.update_delay {
-                delays.insert(service.name.as_str(), Duration::from_millis(delay.milliseconds));
-            }
-        }
-        Self { delays, started: Mutex::default() }
+        Self { topology, started: Mutex::default() }
     }
 
     /// Returns the time that has to pass before these changes.
@@ -55,12 +49,8 @@ impl<'a> Pauses<'a> {
 
     /// Returns the service of a change with its delay, if it has one.
     fn delay_of(&self, change: &ServiceChange) -> Option<(&'a str, Duration)> {
-        for name in [change.name.as_str(), service_of(&change.name)] {
-            if let Some((service, delay)) = self.delays.get_key_value(name) {
-                return Some((*service, *delay));
-            }
-        }
-        None
+        let service = &self.topology[self.topology.service_of_container(&change.name)?];
+        Some((&service.name, Duration::from_millis(service.update_delay?.milliseconds)))
     }
 }
 

@@ -12,7 +12,7 @@ use crate::deploy::request::Request;
 use crate::deploy::step::{Errors, StepContext, StepEffect};
 use crate::deploy::visits::{self, Site, SiteStatus};
 use crate::remote::protocol::reports::{CheckHealth, HealthReport};
-use crate::remote::{locked, on_all, service_of};
+use crate::remote::{locked, on_all};
 
 /// The first request can be slow, and an application can need a moment to connect to its database again.
 const RETRY_PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
@@ -34,7 +34,7 @@ impl<'a> SiteCheck<'a> {
         }
         let changes = schedule.effects().flat_map(StepEffect::services);
         let changed: BTreeSet<&str> =
-            changes.flat_map(|change| [change.name.as_str(), service_of(&change.name)]).collect();
+            changes.map(|change| context.topology.service_name_of(&change.name)).collect();
         let installed = context.survey.members().filter(|(_, machine)| machine.state.installed);
         let nodes: Vec<NodeId> = installed.map(|(node, _)| node).collect();
         let answers = on_all(&nodes, |node| {

@@ -10,7 +10,7 @@ use crate::deploy::request::Request;
 use crate::deploy::step::{Errors, Stage, Step, StepContext, StepEffect, at_once, move_data};
 use crate::remote::protocol::maintenance::AwaitHealth;
 use crate::remote::protocol::records::RecordEntry;
-use crate::remote::{Host, locked, service_of};
+use crate::remote::{Host, locked};
 
 /// Stands for a node in the progress of work on all load balancers.
 const BALANCERS: &str = "the load balancers";
@@ -206,7 +206,8 @@ impl<'a> Execution<'a> {
         let changes: Vec<_> = step.effects().into_iter().filter_map(StepEffect::installation).collect();
         self.write(&records.filled(|(address, service, _)| {
             changes.iter().any(|change| {
-                let is_held = change.held.iter().any(|name| service_of(name) == service);
+                let is_held =
+                    change.held.iter().any(|name| self.context.topology.service_name_of(name) == service);
                 self.context.host(change.node).address == *address && !is_held
             })
         }))

@@ -26,7 +26,6 @@ use super::request::{Options, Request};
 use super::secrets::Secrets;
 use super::survey::{BuiltImage, Survey};
 use crate::answers::failure::words::listed;
-use crate::remote::service_of;
 
 /// The users of one build: services by their names and the architectures of their nodes.
 type Users<'a> = BTreeMap<(&'a str, &'a str), &'a Service>;
@@ -85,7 +84,7 @@ impl Builder<'_> {
         services.dedup();
         let names = listed(&services);
         if users.values().any(|service| self.options.keeps_build_of(self.topology, service)) {
-            let Some(builds) = running(users, survey) else {
+            let Some(builds) = running(self.topology, users, survey) else {
                 return Err(format!(
                     "--only-build leaves out {names}, but the nodes do not run one deployed image of that source for {platform}.\n\
                      To release it too, add: --only-build {}",
@@ -237,11 +236,14 @@ fn last_healthy(survey: &Survey) -> &[Build] {
 
 /// Returns the recorded builds that all containers of the users run. After `--skip` or a failure, the last
 /// deployment's builds can differ from the last healthy ones.
-fn running(users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
+fn running(topology: &Topology, users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
     let mut ids = Vec::new();
     for (_, machine) in survey.members() {
         for running in &machine.state.running_builds {
-            if users.contains_key(&(service_of(&running.container), machine.state.architecture.as_str())) {
+            if users.contains_key(&(
+                topology.service_name_of(&running.container),
+                machine.state.architecture.as_str(),
+            )) {
                 ids.push(&running.build);
             }
         }

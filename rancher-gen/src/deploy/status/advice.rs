@@ -7,7 +7,6 @@ use crate::deploy::history::{DeploymentResult, History};
 use crate::deploy::refusal::{Advice, AdviceEffect, AdvisedAction};
 use crate::deploy::survey::{Machine, unfinished};
 use crate::remote::protocol::state::ProblemKind;
-use crate::remote::service_of;
 
 /// The order of the advice.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,7 +43,7 @@ pub(super) fn all(
     let mut ranked = of_nodes(machines);
     ranked.extend(for_databases.into_iter().map(|advice| (Rank::Leader, advice)));
     if is_unfinished {
-        let last_command = unfinished::last_command(machines, history);
+        let last_command = unfinished::last_command(topology, machines, history);
         // A node that lacks its data would advise the newest backup, in place of the chosen one.
         if is_restore(&last_command) {
             ranked.retain(|(_, advice)| !is_restore(advice));
@@ -60,9 +59,8 @@ pub(super) fn all(
         ranked.push((Rank::Deployment, unfinished::installation(history)));
     }
     for instance in status.services.iter().filter(|instance| instance.problem.is_some()) {
-        let service = service_of(&instance.name);
-        if topology.services.iter().any(|known| known.name.as_str() == service) {
-            let words = [service, "--node", &instance.node];
+        if let Some(service) = topology.service_of_container(&instance.name) {
+            let words = [topology[service].name.as_str(), "--node", &instance.node];
             ranked.push((Rank::Look, Advice::run("To read its log", AdviceEffect::Looks, "logs", &words)));
         }
     }

@@ -8,7 +8,6 @@ use rancher_topology::topology::{NodeId, Process, Service, StartedBy};
 use super::instance::{InstanceStatus, JobResult};
 use crate::deploy::survey::kubernetes::release;
 use crate::remote::protocol::state::{NodeState, ProblemKind};
-use crate::remote::service_of;
 
 /// The answer of a node that has something installed.
 pub(super) struct NodeReport<'a> {
@@ -53,7 +52,8 @@ impl NodeReport<'_> {
         let job = state.jobs.iter().find(|job| job.name == name);
         let crashes = state.crashes.iter().find(|crashes| crashes.name == name);
         let certificate = state.certificates.iter().find(|certificate| certificate.name == name);
-        let backups = state.backup_ages.iter().find(|backups| backups.service == service_of(name));
+        let backups =
+            state.backup_ages.iter().find(|backups| backups.service == self.topology.service_name_of(name));
         let started = match state.containers.iter().find(|container| container.name == name) {
             Some(container) => Some(container.started.clone()),
             None => job.and_then(|job| job.started.clone()),
@@ -82,7 +82,7 @@ impl NodeReport<'_> {
         let topology = self.topology;
         let instances = topology.instances_on(self.node).iter();
         let mut services = instances.map(|instance| &topology[topology[*instance].service]);
-        services.find(|service| service.name.as_str() == service_of(name))
+        services.find(|service| service.name.as_str() == topology.service_name_of(name))
     }
 
     /// Returns the id of an instance's build, if the file builds its image from source.

@@ -7,9 +7,9 @@ use super::{Errors, ServiceChange, StepContext, StepEffect, at_once};
 use crate::deploy::balancers::proxies_in_front_of;
 use crate::deploy::report::Task;
 use crate::deploy::survey::Survey;
+use crate::remote::Host;
 use crate::remote::protocol::kubernetes::KubernetesAction;
 use crate::remote::protocol::lock::RenewLock;
-use crate::remote::{Host, service_of};
 
 const ACTION: &str = "drain";
 
@@ -128,8 +128,7 @@ fn leave_balancers(context: &StepContext<'_>, hosts: &[&Host]) -> Result<(), Err
 }
 
 fn has_replicas(topology: &Topology, container: &str) -> bool {
-    let name = service_of(container);
-    topology.services.iter().any(|service| service.name.as_str() == name && service.placement.len() > 1)
+    topology.service_of_container(container).is_some_and(|id| topology[id].placement.len() > 1)
 }
 
 fn is_target(topology: &Topology, survey: &Survey, host: &Host) -> bool {

@@ -11,7 +11,7 @@ use super::{Errors, ServiceChange, StepContext, at_once};
 use crate::deploy::stored_secrets;
 use crate::deploy::survey::risk::{Down, at_risk, down_on, refusal};
 use crate::output::compose;
-use crate::remote::{on_all, service_of};
+use crate::remote::on_all;
 
 pub(super) fn check(
     context: &StepContext<'_>,
@@ -48,7 +48,8 @@ fn check_node(
     if context.survey.is_new() || stopping.is_empty() {
         return Ok(());
     }
-    let services: BTreeSet<&str> = stopping.iter().map(|name| service_of(name)).collect();
+    let services: BTreeSet<&str> =
+        stopping.iter().map(|name| context.topology.service_name_of(name)).collect();
     let mut down = down_elsewhere(context, node, &services, reports);
     down.retain(|down| {
         !context.survey.can_do_without(down, context.topology, context.options, node, changes)
@@ -62,7 +63,7 @@ fn check_node(
     let name = &context.host(node).name;
     let report = context.health(node).map_err(|problem| vec![problem.of(name)])?;
     let interruptible = context.request.interruptible_services(context.options, context.topology);
-    let risks = at_risk(Some(node), &report.health, &stopping, &down, &interruptible);
+    let risks = at_risk(context.topology, Some(node), &report.health, &stopping, &down, &interruptible);
     if risks.is_empty() {
         return Ok(());
     }
@@ -117,6 +118,6 @@ fn has_any(context: &StepContext<'_>, node: NodeId, services: &BTreeSet<&str>) -
         .instances_on(node)
         .iter()
         .map(|instance| topology[topology[*instance].service].name.as_str());
-    let installed = context.survey.of(node).state.health.names().map(service_of);
+    let installed = context.survey.of(node).state.health.names().map(|name| topology.service_name_of(name));
     wanted.chain(installed).any(|name| services.contains(name))
 }

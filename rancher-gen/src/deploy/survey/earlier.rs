@@ -8,7 +8,6 @@ use super::{Machine, Survey};
 use crate::answers::failure::words::listed;
 use crate::deploy::history::Record;
 use crate::environment::load_earlier;
-use crate::remote::service_of;
 
 impl Survey {
     /// Returns the topology that a machine runs, if that is known. `record` is the version of `topology`.
@@ -65,7 +64,10 @@ fn with_running_images(topology: &Topology, machines: &[Machine]) -> Topology {
     let mut images_by_service: BTreeMap<&str, BTreeSet<&String>> = BTreeMap::new();
     for machine in machines.iter().filter(|machine| machine.record.is_none()) {
         for container in &machine.state.containers {
-            images_by_service.entry(service_of(&container.name)).or_default().insert(&container.image);
+            images_by_service
+                .entry(topology.service_name_of(&container.name))
+                .or_default()
+                .insert(&container.image);
         }
     }
     let mut old = topology.clone();

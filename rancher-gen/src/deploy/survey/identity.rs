@@ -16,7 +16,6 @@ use crate::deploy::refusal::{Consent, Obstacle, Refusal};
 use crate::deploy::request::Options;
 use crate::environment::load_earlier;
 use crate::remote::protocol::state::NodeState;
-use crate::remote::service_of;
 
 /// The things that a machine has recorded about its cluster. Machines that agree in them are judged together.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -233,8 +232,7 @@ fn reported_program<'a>(topology: &'a Topology, state: &'a NodeState, instance: 
     let image = state.image_of(instance);
     // A node names the images of its containers only if its files change, and the release of Kubernetes is no
     // image.
-    if let Some(service) =
-        topology.services.iter().find(|service| service.name.as_str() == service_of(instance))
+    if let Some(service) = topology.service_of_container(instance).map(|id| &topology[id])
         && (image.is_none() || !service.is_container())
     {
         return program(service);

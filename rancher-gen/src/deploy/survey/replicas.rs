@@ -9,7 +9,6 @@ use rancher_topology::topology::{NodeId, ServiceId};
 use super::Survey;
 use super::risk::Down;
 use crate::deploy::request::Options;
-use crate::remote::service_of;
 
 impl Survey {
     /// True if a service that is `down` on a skipped node keeps serving during these `changes` of another node.
@@ -30,7 +29,7 @@ impl Survey {
         if !self.of(down.node).is_skipped || !has_equal_replicas(topology, service) {
             return false;
         }
-        let is_of_service = |container: &str| service_of(container) == down.service;
+        let is_of_service = |container: &str| topology.service_name_of(container) == down.service;
         let mut stopping =
             changes.iter().filter(|change| change.effect.stops() && is_of_service(&change.name));
         if stopping.all(|change| change.starts_first) {

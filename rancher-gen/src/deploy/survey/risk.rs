@@ -11,7 +11,6 @@ use crate::deploy::refusal::{Consent, IN_SPITE_OF_THIS, Obstacle, Refusal};
 use crate::deploy::request::Options;
 use crate::remote::protocol::reports::HealthReport;
 use crate::remote::protocol::state::Health;
-use crate::remote::service_of;
 
 /// A service that is down on a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,7 +36,7 @@ pub(in crate::deploy) fn down_on(
     let mut down = Vec::new();
     for (instance, problem) in report.health.unhealthy() {
         let text = format!("{instance} is not healthy on {}: {problem}", topology[node].name);
-        down.push(Down { service: service_of(instance).to_owned(), node, text });
+        down.push(Down { service: topology.service_name_of(instance).to_owned(), node, text });
     }
     down
 }
@@ -45,14 +44,18 @@ pub(in crate::deploy) fn down_on(
 /// Returns the entries of `down` that forbid to stop some containers of a node. A container that is not
 /// healthy may always stop, and so may the services in `interrupt`.
 pub(in crate::deploy) fn at_risk<'d>(
+    topology: &Topology,
     node: Option<NodeId>,
     health: &Health,
     stopping: &[&str],
     down: &'d [Down],
     interrupt: &[String],
 ) -> Vec<&'d Down> {
-    let stopping_services: BTreeSet<&str> =
-        health.healthy().filter(|name| stopping.contains(name)).map(service_of).collect_btree();
+    let stopping_services: BTreeSet<&str> = health
+        .healthy()
+        .filter(|name| stopping.contains(name))
+        .map(|name| topology.service_name_of(name))
+        .collect_btree();
     down.iter()
         .filter(|entry| Some(entry.node) != node)
         .filter(|entry| stopping_services.contains(entry.service.as_str()))
@@ -115,7 +118,7 @@ mod tests {
             for (node, row) in topology.node_ids().zip(rows) {
                 let health = report_of(row).health;
                 let stopping: Vec<&str> = health.names().collect();
-                let risks = at_risk(Some(node), &health, &stopping, &down, &interrupt);
+                let risks = at_risk(&topology, Some(node), &health, &stopping, &down, &interrupt);
                 let risks: BTreeSet<_> = risks.iter().map(|risk| (&risk.service, name(risk.node))).collect();
                 if !risks.is_empty() {
                     found.insert(name(node).to_owned(), json!(risks));

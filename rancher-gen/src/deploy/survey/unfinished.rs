@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rancher_topology::Topology;
+
 use super::Machine;
 use crate::deploy::history::History;
 use crate::deploy::refusal::{Advice, AdviceEffect};
@@ -9,14 +11,18 @@ use crate::deploy::request::PointInTime;
 use crate::remote::protocol::backups::Choice;
 
 /// In place of a rollback, `deploy` would install the failed release again.
-pub(in crate::deploy) fn last_command(machines: &[Machine], history: &History) -> Advice {
+pub(in crate::deploy) fn last_command(
+    topology: &Topology,
+    machines: &[Machine],
+    history: &History,
+) -> Advice {
     let last = history.deployments.first();
     let mut restored: BTreeSet<&String> =
         machines.iter().flat_map(|machine| &machine.state.restoring).collect();
     if history.is_unfinished {
         restored.extend(last.into_iter().flat_map(|last| &last.restores));
     }
-    if let Some(advice) = restore(machines, history, &restored) {
+    if let Some(advice) = restore(topology, machines, history, &restored) {
         return advice;
     }
     // Another rollback after a finished one would go back further.
@@ -56,6 +62,7 @@ pub(super) fn choices(machines: &[Machine], history: &History, service: &str) ->
 
 /// Returns the command that gives some services the same data as their interrupted restore, if that has got as far as a choice.
 pub(in crate::deploy) fn restore(
+    topology: &Topology,
     machines: &[Machine],
     history: &History,
     services: &BTreeSet<&String>,
@@ -95,7 +102,8 @@ pub(in crate::deploy) fn restore(
             }
         };
     }
-    let is_running = machines.iter().any(|machine| names.iter().any(|name| machine.state.health.runs(name)));
+    let is_running =
+        machines.iter().any(|machine| names.iter().any(|name| machine.state.health.runs(topology, name)));
     let mut words = names;
     words.extend(options.into_iter().flatten());
     words.extend(history.last_options.iter().map(String::as_str));

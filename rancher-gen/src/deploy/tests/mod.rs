@@ -6,6 +6,7 @@ mod agreement;
 mod balanced;
 mod batches;
 mod builds;
+mod container_names;
 mod copies;
 mod databases;
 mod history;

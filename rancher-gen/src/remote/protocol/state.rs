@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use rancher_topology::Topology;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -213,8 +214,8 @@ impl Health {
     }
 
     /// Returns true if an instance of a service is healthy.
-    pub(crate) fn runs(&self, service: &str) -> bool {
-        self.healthy().any(|name| service_of(name) == service)
+    pub(crate) fn runs(&self, topology: &Topology, service: &str) -> bool {
+        self.healthy().any(|name| topology.service_name_of(name) == service)
     }
 }
 
@@ -418,14 +419,4 @@ pub(crate) struct ClusterRecord {
     pub(crate) ssh: BTreeMap<Ipv4Addr, String>,
     /// The node, the service and the folder, with tabs between them.
     pub(crate) data: Vec<String>,
-}
-
-/// Returns the service of a container, whose name can end in a number: `web_2`.
-pub(crate) fn service_of(container: &str) -> &str {
-    match container.rsplit_once('_') {
-        Some((service, number)) if !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()) => {
-            service
-        }
-        _ => container,
-    }
 }

@@ -62,12 +62,12 @@ fn may_follow(input: PlanInput<'_>, interrupted: Option<Choice>) -> bool {
 }
 
 fn interrupted(
-    PlanInput { survey, .. }: PlanInput<'_>,
+    PlanInput { topology, survey, .. }: PlanInput<'_>,
     services: &BTreeSet<&String>,
     reason: String,
 ) -> Obstacle {
     let obstacle = Obstacle::new(Refusal::RestoreUnfinished, reason);
-    match unfinished::restore(&survey.machines, &survey.history, services) {
+    match unfinished::restore(topology, &survey.machines, &survey.history, services) {
         Some(advice) => obstacle.advising_with_care(advice),
         None => obstacle,
     }

@@ -151,7 +151,11 @@ fn refuse_unknown(id: &str, plan: &mut Plan) {
 }
 
 /// The newest dump can lack a day of the writes that the archive has.
-fn refuse_newest_dump(PlanInput { survey, .. }: PlanInput<'_>, restore: &Restore, service: &str) -> Obstacle {
+fn refuse_newest_dump(
+    PlanInput { topology, survey, .. }: PlanInput<'_>,
+    restore: &Restore,
+    service: &str,
+) -> Obstacle {
     let reason = format!(
         "{service} has an archive, which has later writes than its dumps.\n\
          Choose a time with --at, or one of the dumps with --backup."
@@ -159,7 +163,7 @@ fn refuse_newest_dump(PlanInput { survey, .. }: PlanInput<'_>, restore: &Restore
     // The end of the archive has the mistake that the interrupted restore was to remove.
     let services = restore.services.iter().collect();
     if survey.unfinished_choice(service).is_some()
-        && let Some(advice) = unfinished::restore(&survey.machines, &survey.history, &services)
+        && let Some(advice) = unfinished::restore(topology, &survey.machines, &survey.history, &services)
     {
         return Obstacle::new(Refusal::BackupChoice, reason).advising_with_care(advice);
     }

@@ -16,7 +16,6 @@ use crate::deploy::report::Plan;
 use crate::deploy::request::Source;
 use crate::deploy::survey::{Machine, Survey, copies, differences};
 use crate::output::compose;
-use crate::remote::service_of;
 
 /// Adds the remarks of a deployment. The user reads them in this order.
 pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule) {
@@ -306,7 +305,7 @@ fn add_unused_options(input: PlanInput<'_>, plan: &mut Plan) {
     }
     let mut known: BTreeSet<&str> = topology.services.iter().map(|service| service.name.as_str()).collect();
     for machine in &survey.machines {
-        known.extend(machine.state.health.names().map(service_of));
+        known.extend(machine.state.health.names().map(|name| topology.service_name_of(name)));
     }
     if topology.kubernetes.is_some() {
         known.insert("kubernetes");

@@ -115,7 +115,8 @@ fn waiting_nodes(input: PlanInput<'_>, stopping: &Stopping, plan: &mut Plan) -> 
     for (&node, services) in stopping {
         let machine = survey.of(node);
         let names: Vec<&str> = services.iter().map(|service| service.name.as_str()).collect();
-        let mut risks = at_risk(Some(node), &machine.state.health, &names, &survey.down, &interruptible);
+        let mut risks =
+            at_risk(topology, Some(node), &machine.state.health, &names, &survey.down, &interruptible);
         risks.retain(|down| !survey.can_do_without(down, topology, options, node, services));
         if !risks.is_empty() {
             waiting.push(node);
@@ -125,7 +126,7 @@ fn waiting_nodes(input: PlanInput<'_>, stopping: &Stopping, plan: &mut Plan) -> 
     // By the time that a machine leaves, all nodes but the skipped ones are repaired.
     for machine in survey.machines.iter().filter(|machine| machine.leaves()) {
         let names: Vec<&str> = machine.state.health.names().collect();
-        let risks = at_risk(None, &machine.state.health, &names, &survey.down, &interruptible);
+        let risks = at_risk(topology, None, &machine.state.health, &names, &survey.down, &interruptible);
         lasting.add(survey, &machine.host.name, risks);
     }
     if !lasting.blocked_nodes.is_empty() {

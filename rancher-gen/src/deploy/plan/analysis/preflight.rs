@@ -7,12 +7,10 @@ use std::collections::BTreeMap;
 use super::kubernetes::KubernetesCluster;
 use super::problems::problems;
 use crate::answers::failure::words::listed;
-use crate::deploy::history::Record;
 use crate::deploy::plan::PlanInput;
 use crate::deploy::refusal::{AdvisedAction, Obstacle, Refusal};
 use crate::deploy::request::Options;
 use crate::deploy::survey::{Machine, copies, identity, unfinished};
-use crate::remote::service_of;
 
 /// Checks a command that installs a version.
 pub(in crate::deploy::plan) fn for_new_version(
@@ -61,7 +59,7 @@ pub(in crate::deploy::plan) fn for_running_version(
     }
     let mut nodes_by_reason = BTreeMap::<&str, Vec<&str>>::new();
     for (_, machine) in input.survey.members() {
-        if let Some(reason) = why_undeployed(machine, input.record, restarted) {
+        if let Some(reason) = why_undeployed(input, machine, restarted) {
             nodes_by_reason.entry(reason).or_default().push(&machine.host.name);
         }
     }
@@ -71,14 +69,19 @@ pub(in crate::deploy::plan) fn for_running_version(
     let mut lines: Vec<String> =
         nodes_by_reason.iter().map(|(reason, nodes)| format!("{reason} on {}.", listed(nodes))).collect();
     lines.push("Use the file that was deployed, or first bring the nodes to one version.".to_owned());
-    let advice = unfinished::last_command(&input.survey.machines, &input.survey.history);
+    let advice = unfinished::last_command(input.topology, &input.survey.machines, &input.survey.history);
     vec![Obstacle::new(Refusal::Undeployed, lines.join("\n")).advising_with_care(advice)]
 }
 
-fn why_undeployed(machine: &Machine, record: &Record, restarted: Option<&str>) -> Option<&'static str> {
+fn why_undeployed(
+    PlanInput { topology, record, .. }: PlanInput<'_>,
+    machine: &Machine,
+    restarted: Option<&str>,
+) -> Option<&'static str> {
     let Machine { state, pending, .. } = machine;
     // An interrupted restart leaves its own stand-in, and the same command finishes it.
-    let has_other_stand_in = state.stand_ins.iter().any(|name| Some(service_of(name)) != restarted);
+    let has_other_stand_in =
+        state.stand_ins.iter().any(|name| Some(topology.service_name_of(name)) != restarted);
     if !state.installed {
         Some("Nothing is installed")
     } else if pending.interrupted || !state.held.is_empty() || has_other_stand_in {

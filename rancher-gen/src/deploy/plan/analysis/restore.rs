@@ -134,7 +134,7 @@ impl<'a> Restoration<'a> {
         {
             return !survey
                 .members()
-                .any(|(_, machine)| machine.state.health.runs(&topology[cluster.store].name));
+                .any(|(_, machine)| machine.state.health.runs(topology, &topology[cluster.store].name));
         }
         // A container of that name, or another major version, is not the server that gets the dump.
         let folder = topology
@@ -142,7 +142,7 @@ impl<'a> Restoration<'a> {
             .map(|cluster| DatabaseCluster::data_folder(cluster.major));
         let is_server = |machine: &Machine| {
             let state = &machine.state;
-            state.health.runs(name)
+            state.health.runs(topology, name)
                 && (folder.is_none() || (state.postgresql_folder == folder && state.image_of(name).is_none()))
         };
         // An interrupted upgrade can have left the old version on some members.
@@ -174,7 +174,7 @@ impl<'a> Restoration<'a> {
             return Vec::from_iter(nodes.into_iter().min_by_key(rank));
         }
         if backup.is_in_place && !self.lacks_server(backup) {
-            nodes.retain(|node| survey.of(*node).state.health.runs(&service.name));
+            nodes.retain(|node| survey.of(*node).state.health.runs(topology, &service.name));
         }
         nodes
     }

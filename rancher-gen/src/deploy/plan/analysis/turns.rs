@@ -14,7 +14,6 @@ use crate::deploy::report::Plan;
 use crate::deploy::step::{Change, ServiceChange};
 use crate::deploy::survey::risk::{Down, at_risk, refusal};
 use crate::deploy::survey::{Machine, unfinished};
-use crate::remote::service_of;
 
 pub(in crate::deploy::plan) struct Turns<'a> {
     input: PlanInput<'a>,
@@ -44,8 +43,14 @@ impl<'a> Turns<'a> {
         let PlanInput { topology, survey, options, .. } = self.input;
         let machine = survey.of(node);
         let names: Vec<&str> = services.iter().map(|service| service.name.as_str()).collect();
-        let risks =
-            at_risk(Some(node), &machine.state.health, &names, &self.staying_down, &options.interrupt);
+        let risks = at_risk(
+            topology,
+            Some(node),
+            &machine.state.health,
+            &names,
+            &self.staying_down,
+            &options.interrupt,
+        );
         if !risks.is_empty() {
             plan.obstacles.push(refusal(&[&machine.host.name], &risks, options));
         }
@@ -88,8 +93,7 @@ fn moved_tag(
     Machine { host, state, .. }: &Machine,
     container: &str,
 ) -> Option<Obstacle> {
-    let image =
-        &topology.services.iter().find(|service| service.name.as_str() == service_of(container))?.image;
+    let image = &topology[topology.service_of_container(container)?].image;
     if state.tagged(image)? == state.build_of(container)? {
         return None;
     }

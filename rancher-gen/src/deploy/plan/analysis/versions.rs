@@ -17,7 +17,6 @@ use crate::deploy::report::Plan;
 use crate::deploy::request::Request;
 use crate::deploy::survey::Machine;
 use crate::remote::protocol::state::{ProcessVersion, ProgramState};
-use crate::remote::service_of;
 
 /// The nodes of a service by their version. `None` is for the nodes that cannot tell.
 type NodesByVersion<'a> = BTreeMap<Option<ChartVersion>, Vec<&'a str>>;
@@ -95,7 +94,8 @@ fn is_new_cluster(input: PlanInput<'_>, id: ServiceId) -> bool {
             return false;
         }
         for machine in &survey.machines {
-            let is_installed = machine.state.health.names().any(|instance| service_of(instance) == name);
+            let is_installed =
+                machine.state.health.names().any(|instance| topology.service_name_of(instance) == name);
             let runs =
                 report_of(machine, service).is_some_and(|report| report.state == ProgramState::Running);
             let is_taken_over = service.is_container() && !machine.pending.takes_over.is_empty();

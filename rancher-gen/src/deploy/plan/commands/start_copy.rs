@@ -31,7 +31,9 @@ fn copy_backup(input: PlanInput<'_>, copy: &DatabaseCopy, schedule: &mut Schedul
     let needs_server = topology.backup_of(id).is_some_and(rancher_topology::topology::Backup::is_in_place);
     let machines = topology[id].placement.iter().map(|node| survey.of(*node));
     let able = machines.filter(|machine| {
-        machine.takes_part() && machine.state.installed && (!needs_server || machine.state.health.runs(name))
+        machine.takes_part()
+            && machine.state.installed
+            && (!needs_server || machine.state.health.runs(topology, name))
     });
     // Rows go back into the leader.
     let Some(machine) =

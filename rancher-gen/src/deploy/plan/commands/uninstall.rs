@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use rancher_topology::rollout;
 
+use rancher_topology::Topology;
+
 use crate::deploy::plan::analysis::{notes, preflight};
 use crate::deploy::plan::phases::removals::former_nodes;
 use crate::deploy::plan::{PlanInput, Schedule};
@@ -11,7 +13,6 @@ use crate::deploy::report::Plan;
 use crate::deploy::step::move_data::place;
 use crate::deploy::step::uninstall::UninstallNode;
 use crate::deploy::survey::Machine;
-use crate::remote::service_of;
 
 pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedule) {
     let PlanInput { topology, survey, .. } = input;
@@ -37,7 +38,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     }
 
     for machine in survey.machines.iter().filter(|machine| machine.takes_part()) {
-        describe_removal(machine, &mut schedule.plan);
+        describe_removal(input.topology, machine, &mut schedule.plan);
     }
     if schedule.plan.changes_nodes() {
         let warning = "the history of deployments is removed too, and other programs on these machines lose the firewall";
@@ -46,9 +47,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     notes::of_nodes(input, &mut schedule.plan);
 }
 
-fn describe_removal(Machine { host, state, .. }: &Machine, plan: &mut Plan) {
+fn describe_removal(topology: &Topology, Machine { host, state, .. }: &Machine, plan: &mut Plan) {
     for name in state.health.names() {
-        plan.interrupt(service_of(name), None, "it is removed".to_owned());
+        plan.interrupt(topology.service_name_of(name), None, "it is removed".to_owned());
     }
     let places: BTreeSet<String> = state.data.iter().map(|claim| place(&claim.path)).collect();
     if !places.is_empty() {

@@ -13,7 +13,6 @@ use crate::deploy::step::Change;
 use crate::deploy::step::build::BuildImage;
 use crate::deploy::step::pull::PullImages;
 use crate::deploy::step::ship::{Delivery, Ship, Shipment};
-use crate::remote::service_of;
 
 pub(in crate::deploy::plan) fn list_builds(rollout: &Rollout<'_>, schedule: &mut Schedule) {
     for image in &rollout.input.survey.built {
@@ -89,6 +88,9 @@ fn title(topology: &Topology, builds: &Builds, id: &str) -> String {
 fn brings_assets(topology: &Topology, change: &Change) -> bool {
     let mut with_assets = topology.services.iter().filter(|service| !service.assets.is_empty());
     with_assets.any(|service| {
-        change.services.iter().any(|container| service_of(&container.name) == service.name.as_str())
+        change
+            .services
+            .iter()
+            .any(|container| topology.service_name_of(&container.name) == service.name.as_str())
     })
 }

@@ -16,8 +16,6 @@ use crate::deploy::step::move_data::DataMove;
 use crate::deploy::step::restart::{Restart, RestartCause};
 use crate::deploy::step::run_job::RunJob;
 use crate::deploy::step::stand_in::{StartStandIns, SwitchFirstNode};
-use crate::deploy::survey::Survey;
-use crate::remote::service_of;
 
 pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
     rollout: &mut Rollout<'_>,
@@ -67,7 +65,7 @@ pub(in crate::deploy::plan) fn install_nodes_and_run_jobs(
                 round.extend_from_slice(others);
                 remaining = rest;
             }
-            let moves_now = take_moves(input.survey, &round, &mut moves);
+            let moves_now = take_moves(input, &round, &mut moves);
             install(rollout, round, moves_now, &pending_jobs, switched_node, schedule);
         }
         if let Some((job, node)) = *job_run {
@@ -182,9 +180,8 @@ fn rounds(PlanInput { topology, survey, .. }: PlanInput<'_>, batch: &[Change]) -
 }
 
 /// The copy comes before the old node loses the service, so that a failed copy can start it there again.
-fn take_moves(survey: &Survey, changes: &[Change], moves: &mut Vec<DataMove>) -> Vec<DataMove> {
-    let is_due =
-        |data_move: &mut DataMove| changes.iter().any(|change| needs_copy(survey, change, data_move));
+fn take_moves(input: PlanInput<'_>, changes: &[Change], moves: &mut Vec<DataMove>) -> Vec<DataMove> {
+    let is_due = |data_move: &mut DataMove| changes.iter().any(|change| needs_copy(input, change, data_move));
     let due: Vec<DataMove> = moves.extract_if(.., is_due).collect();
     // A second copy for a held service would undo what a job has done to the first one.
     let shared =
@@ -192,7 +189,12 @@ fn take_moves(survey: &Survey, changes: &[Change], moves: &mut Vec<DataMove>) ->
     [due, shared].concat()
 }
 
-fn needs_copy(survey: &Survey, change: &Change, data_move: &DataMove) -> bool {
+fn needs_copy(
+    PlanInput { topology, survey, .. }: PlanInput<'_>,
+    change: &Change,
+    data_move: &DataMove,
+) -> bool {
     let is_either_node = change.node == data_move.to || survey.of(change.node).host == data_move.from;
-    is_either_node && !change.held.iter().any(|name| service_of(name) == data_move.folder.service)
+    is_either_node
+        && !change.held.iter().any(|name| topology.service_name_of(name) == data_move.folder.service)
 }

@@ -36,7 +36,8 @@ pub(super) fn with_restore(input: PlanInput<'_>, service: ServiceId, obstacle: O
     // The newest data has the mistake that an interrupted restore was to remove.
     if survey.unfinished_choice(&topology[service].name).is_some() {
         let owned: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-        if let Some(advice) = unfinished::restore(&survey.machines, &survey.history, &owned.iter().collect())
+        if let Some(advice) =
+            unfinished::restore(topology, &survey.machines, &survey.history, &owned.iter().collect())
         {
             return obstacle.advising_with_care(advice);
         }

@@ -119,7 +119,9 @@ fn excuse(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> Option<&'st
     let holders = other_holders(input, id, machine);
     match data_need(input.topology, id) {
         DataNeed::AnyMember
-            if holders.iter().any(|holder| holder.machine.state.health.runs(holder.service)) =>
+            if holders
+                .iter()
+                .any(|holder| holder.machine.state.health.runs(input.topology, holder.service)) =>
         {
             Some("It gets a copy from the other members")
         }

@@ -95,7 +95,7 @@ fn is_empty(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> bool {
     let folders = stored_data(input.topology, id);
     let mut empty = machine.pending.empty_data.iter().chain(&machine.state.lost_data);
     machine.takes_part()
-        && !machine.state.health.runs(&input.topology[id].name)
+        && !machine.state.health.runs(input.topology, &input.topology[id].name)
         && empty.any(|path| folders.contains(&path.as_str()))
 }
 

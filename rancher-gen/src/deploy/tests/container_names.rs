@@ -1,0 +1,44 @@
+//! A service is treated alike, whatever the name of its container is.
+
+use super::{Simulation, deploy, options, version_of};
+use crate::remote::locked;
+
+/// The name of the service, and its further keys.
+const NAMINGS: [(&str, &str); 4] =
+    [("db", ""), ("db_1", ""), ("db", "container-name: shop_db,"), ("db", "naming: numbered,")];
+
+fn file(name: &str, keys: &str, image: &str) -> String {
+    format!(
+        "name: shop
+nodes: {{n: {{os: debian-13, engine: docker-29, hosts: {{a: 10.0.0.2, b: 10.0.0.3}}}}}}
+services:
+  {name}: {{image: '{image}', {keys} placement: a, volumes: '/srv/db:/var/lib/postgresql/data'}}"
+    )
+}
+
+#[test]
+fn another_major_version_is_refused_on_a_node_without_a_record() {
+    for (name, keys) in NAMINGS {
+        let nodes = Simulation::default();
+        deploy(&nodes, &version_of(file(name, keys, "postgres:16.9")), &options());
+        for node in locked(&nodes.0).nodes.values_mut() {
+            node.records = Default::default();
+        }
+        let (outcome, plan) = deploy(&nodes, &version_of(file(name, keys, "postgres:17.6")), &options());
+        assert!(
+            outcome.result.is_none() && plan.contains(&format!("--leave {name}")),
+            "{name} {keys}: {plan}"
+        );
+    }
+}
+
+#[test]
+fn a_node_runs_the_service_of_its_container() {
+    for (name, keys) in NAMINGS {
+        let version = version_of(file(name, keys, "postgres:17.6"));
+        let topology = &version.topology;
+        let service = topology.service_named(name).unwrap();
+        let container = topology.container_name(topology.instances_of(service).next().unwrap());
+        assert_eq!(topology.service_of_container(&container), Some(service), "{container}");
+    }
+}
