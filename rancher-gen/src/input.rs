@@ -7,15 +7,14 @@ use rancher_topology::document::{MOST_BYTES, too_large};
 use rancher_topology::{Diagnostic, Span};
 
 use crate::error::Error;
+use crate::exit::Exit;
 use crate::report::Source;
-use crate::text::{Decoded, Encoding, decode};
+use crate::text::{Decoded, decode};
 
 /// A decoded input file.
 pub struct Text {
     /// The text and its name.
     pub source: Source,
-    /// The encoding of the file.
-    pub encoding: Encoding,
     /// The error, if the file is too large or not valid text.
     pub broken: Option<Diagnostic>,
 }
@@ -45,21 +44,24 @@ pub fn decoded(name: String, mut bytes: Vec<u8>) -> Text {
     if excess.is_some() {
         bytes.clear();
     }
-    let Decoded { mut text, encoding, invalid } = decode(&bytes);
+    let Decoded { text, invalid } = decode(&bytes);
     let broken = invalid.map(|at| {
-        // `decode` maps invalid bytes to private-use characters. Users know U+FFFD, and nothing compares them here.
-        text = text.replace(|c| matches!(c, '\u{EF00}'..='\u{EFFF}'), "\u{FFFD}");
         Diagnostic::error("not-utf-8", "invalid UTF-8 at this position", Span { start: at, end: at })
-            .why("the file was saved in another encoding, such as Windows-1252 (\"ANSI\")")
+            .why("the file was saved in another encoding, such as Windows-1252 (\"ANSI\"), UTF-32, or UTF-16 without a byte order mark")
             .help("save the file as UTF-8")
     });
-    Text { source: Source { name, text }, encoding, broken: excess.or(broken) }
+    Text { source: Source { name, text }, broken: excess.or(broken) }
 }
 
-/// Reads the saved output of another program, in any encoding and with any line endings.
+/// Reads the saved output of another program, with any line endings.
 pub fn source(path: &Path) -> Result<Source, Error> {
     let (name, bytes) = bytes(path, u64::MAX)?;
-    let text = decode(&bytes).text;
+    let Decoded { text, invalid } = decode(&bytes);
+    if let Some(at) = invalid {
+        let line = 1 + text[..at].matches('\n').count();
+        let remedy = "save the file as UTF-8, or convert it with `iconv -f ENCODING -t UTF-8`";
+        return Err(Error::said(Exit::Io, format!("{name}:{line}: this is not UTF-8")).and(remedy));
+    }
     let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
     Ok(Source { name, text: text.replace(line_end, "\n") })
 }

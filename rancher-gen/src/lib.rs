@@ -111,7 +111,7 @@ pub mod show;
 #[allow(clippy::must_use_candidate, reason = "only the command uses it")]
 pub mod table;
 pub mod template;
-pub mod text;
+mod text;
 pub mod tree;
 
 /// The model, in the version that this crate renders.

@@ -237,15 +237,32 @@ fn fixes_of_the_standard_input_go_to_the_standard_output() {
 }
 
 #[test]
-fn a_fix_keeps_the_encoding_and_the_line_ends_of_the_file() {
+fn a_fix_writes_utf_8_and_keeps_the_line_ends_of_the_file() {
     let windows = |text: &str| -> Vec<u8> {
         "\u{FEFF}".encode_utf16().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect()
     };
     let lines = WARNED.replace('\n', "\r\n");
     let repaired = String::from_utf8(fixed(WARNED.as_bytes())).unwrap();
     assert!(repaired.starts_with("# A small") && repaired.contains("allow: {}"), "{repaired}");
-    assert_eq!(fixed(format!("\u{FEFF}{WARNED}").as_bytes()), format!("\u{FEFF}{repaired}").into_bytes());
-    assert_eq!(fixed(&windows(&lines)), windows(&repaired.replace('\n', "\r\n")));
+    assert_eq!(fixed(format!("\u{FEFF}{WARNED}").as_bytes()), repaired.as_bytes());
+    assert_eq!(fixed(&windows(&lines)), repaired.replace('\n', "\r\n").as_bytes());
+}
+
+#[test]
+fn another_encoding_is_named_as_the_cause() {
+    let folder = tempfile::tempdir().unwrap();
+    let unmarked: Vec<u8> = WARNED.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for bytes in [&unmarked[..], b"# caf\xE9\n"] {
+        fs::write(folder.path().join("file"), bytes).unwrap();
+        for command in [&["validate", "file"][..], &["rules", "open", "file"]] {
+            let ran = crate::support::cli::rancher_gen(folder.path(), command);
+            let printed = ran.out + &ran.err;
+            assert!(
+                ran.code != Some(0) && printed.contains("file:1") && printed.contains("as UTF-8"),
+                "{printed}"
+            );
+        }
+    }
 }
 
 /// A file after `--fix`.

@@ -10,7 +10,7 @@ use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::validate::Mended;
 
 use super::Failure;
-use super::input::Text;
+use super::input::{self, Text};
 use rancher_gen::exit::Exit;
 use rancher_gen::report::Source;
 use rancher_gen::tree::unified_diff;
@@ -38,11 +38,11 @@ pub(super) fn told(mended: &Mended, name: &str, done: &str) -> String {
     out
 }
 
-/// Replaces the contents of a file atomically. Preserves symbolic links, the encoding and the file mode.
+/// Replaces the contents of a file atomically. Preserves symbolic links and the file mode, and writes UTF-8.
 pub(super) fn write(path: &Path, read: &Text, text: &str) -> Result<(), Failure> {
     let failed = |error: std::io::Error| Failure::io(path.display(), &error).and("nothing was written");
     let target = fs::canonicalize(path).map_err(failed)?;
-    if fs::read(&target).map_err(failed)? != read.encoding.encode(&read.source.text) {
+    if input::text(&target)?.source.text != read.source.text {
         let failure = Failure::said(Exit::Io, format!("{} has changed since it was read", path.display()));
         return Err(failure.and("nothing was written; run this again"));
     }
@@ -53,7 +53,7 @@ pub(super) fn write(path: &Path, read: &Text, text: &str) -> Result<(), Failure>
     let put = || {
         let metadata = fs::metadata(&target)?;
         let mut file = OpenOptions::new().write(true).create_new(true).open(&staged)?;
-        file.write_all(&read.encoding.encode(text))?;
+        file.write_all(text.as_bytes())?;
         file.set_permissions(metadata.permissions())?;
         file.sync_all()?;
         fs::rename(&staged, &target)

@@ -54,7 +54,7 @@ impl Input {
 
     /// Reads and resolves the topology.
     pub(super) fn topology(&self) -> Result<Topology, Failure> {
-        let Text { source, broken, .. } = self.text()?;
+        let Text { source, broken } = self.text()?;
         if let Some(broken) = broken {
             return Err(Failure::Topology(source, vec![broken]));
         }
@@ -64,7 +64,7 @@ impl Input {
 
     /// Reads the topology and runs all lints. With a project, it also reads the configuration files.
     pub(super) fn report(&self, project: Option<&Project>) -> Result<(Source, Report), Failure> {
-        let Text { source, broken, .. } = self.text()?;
+        let Text { source, broken } = self.text()?;
         let report = self.look(&source, broken, project);
         Ok((source, report))
     }

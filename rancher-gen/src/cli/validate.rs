@@ -95,7 +95,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         }
         return fixed(args, &text);
     }
-    let Text { source, broken, .. } = text;
+    let Text { source, broken } = text;
     let project = args.sources.project(&args.input);
     let mut report = match (args.input.environment(), broken) {
         (None, None) => validate_with(&source.text, &project),

@@ -41,7 +41,7 @@ pub(super) fn old(
 ) -> Result<(Version, Vec<Unchecked>), Failure> {
     let is_file = input.file().is_some_and(Path::is_file);
     let revision = input.file().filter(|_| !is_file).and_then(Revision::parse);
-    let Text { source, broken, .. } = match &revision {
+    let Text { source, broken } = match &revision {
         Some(revision) => decoded(revision.to_string(), revision.topology()?),
         None => input.text()?,
     };

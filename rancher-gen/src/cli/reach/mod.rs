@@ -88,7 +88,7 @@ pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failur
 
 fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit, Failure> {
     let port = args.port.as_deref().map(reach::port).transpose()?;
-    let Text { source, broken, .. } = input.text()?;
+    let Text { source, broken } = input.text()?;
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
     }

@@ -116,7 +116,7 @@ impl Server<'_> {
     /// Reads and checks the file. The report has a topology.
     fn load(&mut self) -> Result<Report, Failure> {
         let project = self.args.sources.project(&self.args.input);
-        let Text { source, broken, .. } = self.args.input.text()?;
+        let Text { source, broken } = self.args.input.text()?;
         let report = self.args.input.look(&source, broken, Some(&project));
         self.watch.follow(project.take_paths());
         if report.topology.is_none() { Err(Failure::Topology(source, report.findings)) } else { Ok(report) }

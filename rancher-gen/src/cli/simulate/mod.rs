@@ -60,7 +60,7 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     // The configuration files tell how a product replicates. All other answers need none of them.
-    let Text { source, broken, .. } = args.input.text()?;
+    let Text { source, broken } = args.input.text()?;
     let mut report =
         args.input.look(&source, broken.clone(), Some(&SourceArgs::INSIDE_ONLY.project(&args.input)));
     if report.topology.is_none() {

@@ -56,7 +56,7 @@ enum Format {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let Text { source, broken, .. } = args.input.text()?;
+    let Text { source, broken } = args.input.text()?;
     if let Some(broken) = broken {
         return Err(Failure::Topology(source, vec![broken]));
     }

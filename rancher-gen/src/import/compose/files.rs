@@ -91,7 +91,7 @@ impl Files {
             return None;
         }
         let name = if path == "-" { "<stdin>" } else { path };
-        let input::Text { source, broken, .. } = input::decoded(format!("{}{name}", self.prefix), bytes);
+        let input::Text { source, broken } = input::decoded(format!("{}{name}", self.prefix), bytes);
         let line_end = if source.text.contains('\n') { "\r\n" } else { "\r" };
         let number = self.names.len();
         self.names.push(source.name);
