@@ -9,22 +9,22 @@ use rancher_topology::{Diagnostic, Topology, document};
 use crate::error::Error;
 
 /// Returns the option with a space before it, for the commands that a message proposes.
-pub fn option(chosen: Option<&str>) -> String {
+pub(crate) fn option(chosen: Option<&str>) -> String {
     chosen.map_or_default(|name| format!(" --environment {name}"))
 }
 
 /// Returns the environment in which to read an earlier version of the file. It can be older than the section `environments`.
-pub fn of_earlier<'e>(text: &str, chosen: Option<&'e str>) -> Option<&'e str> {
+pub(crate) fn of_earlier<'e>(text: &str, chosen: Option<&'e str>) -> Option<&'e str> {
     chosen.filter(|_| !document::environments(text).is_empty())
 }
 
 /// Loads the text that a node or a rendered folder has recorded.
-pub fn load_earlier(text: &str, chosen: Option<&str>) -> Result<Topology, Vec<Diagnostic>> {
+pub(crate) fn load_earlier(text: &str, chosen: Option<&str>) -> Result<Topology, Vec<Diagnostic>> {
     rancher_topology::load_in(text, of_earlier(text, chosen))
 }
 
 /// Returns the rendered folder of commands that name none.
-pub fn default_folder(chosen: Option<&str>) -> PathBuf {
+pub(crate) fn default_folder(chosen: Option<&str>) -> PathBuf {
     let top = PathBuf::from("rendered");
     match chosen {
         Some(_) if is_unclaimed(&top) => top,
@@ -39,7 +39,7 @@ fn is_unclaimed(folder: &Path) -> bool {
 }
 
 /// Refuses a folder that was rendered for another environment. Its Terraform state and its settings belong to that one.
-pub fn check_folder(folder: &Path, chosen: Option<&str>) -> Result<(), Error> {
+pub(crate) fn check_folder(folder: &Path, chosen: Option<&str>) -> Result<(), Error> {
     if chosen.is_some() && is_unclaimed(folder) {
         let marker = folder.join(".rancher-gen/environment");
         let message = format!(

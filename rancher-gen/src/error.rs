@@ -91,13 +91,11 @@ pub enum ErrorKind {
 pub struct Cause(AssertUnwindSafe<Box<dyn std::error::Error + Send + Sync>>);
 
 impl Error {
-    #[doc(hidden)]
-    pub fn said(exit: Exit, message: impl Into<String>) -> Self {
+    pub(crate) fn said(exit: Exit, message: impl Into<String>) -> Self {
         Self::Other { exit, message: message.into(), more: Vec::new(), kind: ErrorKind::Other, cause: None }
     }
 
-    #[doc(hidden)]
-    pub fn io(what: impl Display, error: &io::Error) -> Self {
+    pub(crate) fn io(what: impl Display, error: &io::Error) -> Self {
         Self::said(Exit::Io, format!("{what}: {error}")).with_kind(ErrorKind::Io).caused_by(copy_of(error))
     }
 
@@ -118,9 +116,8 @@ impl Error {
     }
 
     /// Adds a line.
-    #[doc(hidden)]
     #[must_use]
-    pub fn and(mut self, line: impl Into<String>) -> Self {
+    pub(crate) fn and(mut self, line: impl Into<String>) -> Self {
         if let Self::Other { more, .. } = &mut self {
             more.push(line.into());
         }
@@ -242,4 +239,20 @@ impl From<TreeError> for Error {
         };
         failure.caused_by(error)
     }
+}
+
+#[test]
+fn an_io_error_keeps_its_code_and_its_advice() {
+    use std::error::Error as _;
+    let source = |error: &Error| error.source()?.downcast_ref::<io::Error>().map(copy_of);
+    let cause = io::Error::from_raw_os_error(2);
+    let error = Error::io("a.yaml", &cause).and("advice");
+    assert_eq!(error.kind(), ErrorKind::Io);
+    assert_eq!(source(&error).unwrap().raw_os_error(), Some(2));
+    assert_eq!(error.to_string(), format!("a.yaml: {cause}\n  advice"));
+    assert!(matches!(error, Error::Other { exit: Exit::Io, more, .. } if more == ["advice"]));
+
+    let error = Error::io("ssh", &io::Error::new(io::ErrorKind::TimedOut, "no reply"));
+    assert_eq!(source(&error).unwrap().kind(), io::ErrorKind::TimedOut);
+    assert_eq!(source(&error).unwrap().to_string(), "no reply");
 }

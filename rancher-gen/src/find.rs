@@ -7,7 +7,7 @@ use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
 
 /// Finds a service by its name.
-pub fn service(topology: &Topology, service: &str) -> Result<ServiceId, Error> {
+pub(crate) fn service(topology: &Topology, service: &str) -> Result<ServiceId, Error> {
     let Some(id) = topology.service_ids().find(|id| topology[*id].name.as_str() == service) else {
         let near = nearest(service, topology.services.iter().map(|own| own.name.as_str()));
         let failure = Error::said(Exit::Usage, format!("there is no service called `{service}`"))
@@ -20,7 +20,7 @@ pub fn service(topology: &Topology, service: &str) -> Result<ServiceId, Error> {
     Ok(id)
 }
 
-pub fn node(name: &str, topology: &Topology) -> Result<NodeId, Error> {
+pub(crate) fn node(name: &str, topology: &Topology) -> Result<NodeId, Error> {
     topology.node_named(name).ok_or_else(|| {
         let failure = Error::said(Exit::Usage, format!("there is no node called `{name}`"))
             .with_kind(ErrorKind::UnknownNode);
@@ -31,11 +31,11 @@ pub fn node(name: &str, topology: &Topology) -> Result<NodeId, Error> {
     })
 }
 
-pub fn kubernetes(topology: &Topology) -> Result<&Kubernetes, Error> {
+pub(crate) fn kubernetes(topology: &Topology) -> Result<&Kubernetes, Error> {
     topology.kubernetes.as_ref().ok_or_else(|| Error::said(Exit::Usage, "this topology has no `kubernetes`"))
 }
 
-pub fn with_etcd(topology: &Topology) -> Result<(), Error> {
+pub(crate) fn with_etcd(topology: &Topology) -> Result<(), Error> {
     if kubernetes(topology)?.has_datastore {
         return Err(Error::said(
             Exit::Usage,
@@ -44,4 +44,12 @@ pub fn with_etcd(topology: &Topology) -> Result<(), Error> {
         .and("back up and restore that database, and keep KUBERNETES_TOKEN with the backups"));
     }
     Ok(())
+}
+
+#[test]
+fn unknown_names_have_kinds() {
+    let text = "{name: shop, nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}}";
+    let topology = rancher_topology::load(text).unwrap();
+    assert_eq!(service(&topology, "web").unwrap_err().kind(), ErrorKind::UnknownService);
+    assert_eq!(node("b", &topology).unwrap_err().kind(), ErrorKind::UnknownNode);
 }

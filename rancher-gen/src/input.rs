@@ -12,7 +12,7 @@ use crate::report::Source;
 use crate::text::{Decoded, decode};
 
 /// A decoded input file.
-pub struct Text {
+pub(crate) struct Text {
     /// The text and its name.
     pub source: Source,
     /// The error, if the file is too large or not valid text.
@@ -33,13 +33,13 @@ pub(crate) fn bytes(path: &Path, most: u64) -> Result<(String, Vec<u8>), Error> 
 }
 
 /// Reads a topology.
-pub fn text(path: &Path) -> Result<Text, Error> {
+pub(crate) fn text(path: &Path) -> Result<Text, Error> {
     let (name, bytes) = bytes(path, MOST_BYTES as u64 + 1)?;
     Ok(decoded(name, bytes))
 }
 
 /// Decodes the bytes of a topology.
-pub fn decoded(name: String, mut bytes: Vec<u8>) -> Text {
+pub(crate) fn decoded(name: String, mut bytes: Vec<u8>) -> Text {
     let excess = (bytes.len() > MOST_BYTES).then(too_large);
     if excess.is_some() {
         bytes.clear();
@@ -54,7 +54,7 @@ pub fn decoded(name: String, mut bytes: Vec<u8>) -> Text {
 }
 
 /// Reads the saved output of another program, with any line endings.
-pub fn source(path: &Path) -> Result<Source, Error> {
+pub(crate) fn source(path: &Path) -> Result<Source, Error> {
     let (name, bytes) = bytes(path, u64::MAX)?;
     let Decoded { text, invalid } = decode(&bytes);
     if let Some(at) = invalid {

@@ -68,54 +68,57 @@
 //!
 //! # Features
 //!
-//! The default feature `cli` builds the command, with its argument parser, HTTP server and signal handling. The library
-//! is the same without it, so depend on this crate with `default-features = false`.
+//! The default feature `cli` builds the command, with its argument parser, HTTP server and signal handling. Without it
+//! the library lacks only `run_command_line`, so depend on this crate with `default-features = false`.
 //!
 //! # Stability
 //!
-//! These items are **not stable**. They are public only because the command or its built-in outputs need them. Existing
-//! code that uses them keeps working, but new code should not depend on them.
+//! These items are **not stable**. They are public only for the tests of this crate, so do not depend on them.
 //!
-//! - The modules [`rollout`], [`show`] and [`text`], the functions in [`quote`], and the lists of lints in [`explain`].
+//! - The functions in [`quote`], and the lists of lints in [`explain`].
 //! - The submodules of [`output`], and the names and variables of the built-in templates.
 //!
 //! What an output of your own needs is stable: [`output::Output`], [`output::Context`] and [`output::Rendering`].
 
-#[doc(hidden)]
-pub mod answers;
+// The build with the command line still finds the code that nothing uses.
+#![cfg_attr(
+    not(feature = "cli"),
+    allow(dead_code, unused_imports, reason = "only the command line uses some items")
+)]
+
+mod answers;
 mod causes;
+#[cfg(feature = "cli")]
+mod cli;
 pub mod deploy;
-#[doc(hidden)]
-#[allow(clippy::must_use_candidate, reason = "only the command uses it")]
-pub mod environment;
+mod environment;
 pub mod error;
 pub mod exit;
 pub mod explain;
-#[doc(hidden)]
-pub mod find;
+mod find;
 pub mod import;
-#[doc(hidden)]
-#[allow(clippy::must_use_candidate, reason = "only the command uses it")]
-pub mod input;
+mod input;
 pub mod output;
 mod parallel;
 pub mod quote;
 pub mod read;
-#[doc(hidden)]
-#[allow(clippy::must_use_candidate, reason = "only the command uses it")]
-pub mod remote;
+mod remote;
 pub mod report;
-pub mod rollout;
-pub mod show;
-#[doc(hidden)]
-#[allow(clippy::must_use_candidate, reason = "only the command uses it")]
-pub mod table;
+mod rollout;
+mod show;
+mod table;
 pub mod template;
 mod text;
 pub mod tree;
 
 /// The model, in the version that this crate renders.
 pub use rancher_topology;
+
+/// Runs the program `rancher-gen` with the arguments of this process.
+#[cfg(feature = "cli")]
+pub fn run_command_line() -> std::process::ExitCode {
+    cli::run().into()
+}
 
 /// Compiles and runs any Rust examples in README.md.
 #[cfg(doctest)]

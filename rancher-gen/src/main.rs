@@ -1,9 +1,5 @@
-//! The command line of rancher-gen.
+//! The program rancher-gen.
 
-mod cli;
-
-use std::process::ExitCode;
-
-fn main() -> ExitCode {
-    cli::run().into()
+fn main() -> std::process::ExitCode {
+    rancher_gen::run_command_line()
 }

@@ -21,7 +21,7 @@ pub(crate) fn map_on<T: Sync, R: Send>(threads: usize, items: &[T], work: impl F
 }
 
 /// Locks a value. A thread that panics ends the program anyway.
-pub fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
     value.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

@@ -18,7 +18,7 @@ use crate::tree::Tree;
 /// Compares the rendered files of two topologies. The old files are keyed by path. Unchanged nodes and new nodes have
 /// no entry.
 #[must_use]
-pub fn changed_files(
+pub(crate) fn changed_files(
     old: (&Topology, &BTreeMap<String, Arc<str>>),
     new: (&Topology, &Tree),
 ) -> BTreeMap<NodeId, ChangedFiles> {
@@ -99,14 +99,14 @@ fn changed_certificates(before: &str, after: &str) -> BTreeSet<String> {
 }
 
 /// Stands in [`new_secrets`] for the secrets that only a file outside the project names.
-pub const WITHHELD_SECRET: &str = "NAMED_IN_A_FILE_OUTSIDE_THE_PROJECT";
+pub(crate) const WITHHELD_SECRET: &str = "NAMED_IN_A_FILE_OUTSIDE_THE_PROJECT";
 
 /// Returns each secret that a node did not need before, with the nodes that now need it.
 ///
 /// With Systems Manager, secrets that are in Parameter Store already are left out, and so are the endpoints of
 /// databases, which nodes fill in themselves.
 #[must_use]
-pub fn new_secrets(old: &Topology, new: &Topology) -> BTreeMap<Name, Vec<NodeId>> {
+pub(crate) fn new_secrets(old: &Topology, new: &Topology) -> BTreeMap<Name, Vec<NodeId>> {
     let earlier = earlier_nodes(old, new);
     let mut all: BTreeMap<Name, Vec<NodeId>> = BTreeMap::new();
     for node in new.node_ids() {
@@ -137,7 +137,7 @@ pub fn new_secrets(old: &Topology, new: &Topology) -> BTreeMap<Name, Vec<NodeId>
 
 /// Returns the nodes whose Docker settings change. Applying them restarts Docker and all containers on the node.
 #[must_use]
-pub fn changed_engines(
+pub(crate) fn changed_engines(
     old: (&Topology, &BTreeMap<String, Arc<str>>),
     new: (&Topology, &Tree),
 ) -> Vec<NodeId> {

@@ -14,7 +14,7 @@ const LINE: usize = 100;
 
 /// Formats a value as YAML. Each default has a comment with its reason.
 #[must_use]
-pub fn to_yaml(shown: &Shown) -> String {
+pub(crate) fn to_yaml(shown: &Shown) -> String {
     let mut out = String::new();
     block(&mut out, shown, 0);
     out

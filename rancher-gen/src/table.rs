@@ -14,12 +14,12 @@ const WIDE: usize = 110;
 const MIN_LAST_COLUMN: usize = 30;
 
 /// Formats a table for a wide terminal. Returns an empty string if there are no rows.
-pub fn table<const N: usize>(heads: [&str; N], rows: &[[String; N]]) -> String {
+pub(crate) fn table<const N: usize>(heads: [&str; N], rows: &[[String; N]]) -> String {
     layout(heads, rows, |indent| Some(WIDE.saturating_sub(indent).max(40)))
 }
 
 /// Formats a table for 80 columns. If the last column has too little room, its text goes below each row.
-pub fn narrow_table<const N: usize>(heads: [&str; N], rows: &[[String; N]]) -> String {
+pub(crate) fn narrow_table<const N: usize>(heads: [&str; N], rows: &[[String; N]]) -> String {
     let longest =
         rows.iter().filter_map(|row| row.last()).map(|cell| cell.chars().count()).max().unwrap_or(0);
     layout(heads, rows, |indent| {
@@ -70,12 +70,12 @@ fn layout<const N: usize>(
 }
 
 /// Formats a note between tables.
-pub fn note(text: &str) -> String {
+pub(crate) fn note(text: &str) -> String {
     paragraph("note: ", text) + "\n"
 }
 
 /// Wraps `text` to 80 columns after `lead`, with a hanging indent and a final newline.
-pub fn paragraph(lead: &str, text: &str) -> String {
+pub(crate) fn paragraph(lead: &str, text: &str) -> String {
     let lines = wrapped_before_command(text, WIDTH - lead.len());
     format!("{lead}{}\n", lines.replace('\n', &format!("\n{}", " ".repeat(lead.len()))))
 }

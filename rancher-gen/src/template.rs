@@ -22,8 +22,7 @@ use rancher_topology::scalar::Key;
 use serde::Serialize;
 use thiserror::Error;
 
-#[doc(hidden)]
-pub use self::files::built_in_file;
+pub(crate) use self::files::built_in_file;
 use crate::quote::{self, Format, Unquotable};
 
 /// The templates of all outputs, compiled on first use.

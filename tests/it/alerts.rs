@@ -2,7 +2,6 @@
 
 use rancher_gen::deploy::{Options, Version, plan};
 use rancher_gen::read::systemctl;
-use rancher_gen::rollout::new_secrets;
 use rancher_topology::audit::units;
 
 use crate::support::cli::{assert_says, rancher_gen_fed};
@@ -70,7 +69,9 @@ fn only_the_reporters_get_the_secret_and_the_meanings() {
     assert_says(file(&tree, "nodes/app-1/node.conf"), "'- HOOK'");
     assert_says(file(&tree, "nodes/app-1/secrets.env.example"), "HOOK=");
     assert!(!file(&tree, "nodes/app-2/node.conf").contains("HOOK"));
-    assert_eq!(new_secrets(&topology(SITE), &topology(&with("")))["HOOK"].len(), 3);
+    let plan = crate::support::fixtures::processes::with_files(SITE, &with(""), "plan one two").out;
+    let nodes = plan.lines().find_map(|line| line.strip_prefix("HOOK ")).expect(&plan);
+    assert_eq!(nodes.split(", ").count(), 3, "{nodes}");
 }
 
 #[test]

@@ -155,21 +155,6 @@ fn a_folder_that_terraform_uses_starts_no_search_by_tags() {
 }
 
 #[test]
-fn plain_secrets_must_be_hidden_from_builds() {
-    let folder = tempfile::tempdir().unwrap();
-    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
-    let topology = rancher_topology::load(&with_app("build: .")).unwrap();
-    write("secrets.env", "A=b");
-    let secrets = rancher_gen::deploy::Secrets::read(&[folder.path().join("secrets.env")]).unwrap();
-    let check = || secrets.check_builds(&topology, folder.path());
-    assert!(check().unwrap_err().to_string().contains("secrets.env could end up in the image of app"));
-    write(".dockerignore", "*.env");
-    assert!(check().is_ok());
-    write("Dockerfile.dockerignore", "log");
-    assert!(check().is_err());
-}
-
-#[test]
 fn the_digests_cover_the_settings_of_a_service() {
     let digests = |setting| {
         let text = file(&rendered(&with_app(setting)).tree, "terraform/digests.json").to_owned();

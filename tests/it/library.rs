@@ -7,7 +7,6 @@ use std::{fs, io};
 use rancher_gen::deploy::Version;
 use rancher_gen::error::{Error, ErrorKind};
 use rancher_gen::exit::Exit;
-use rancher_gen::find;
 use rancher_gen::output::{
     Context, Output, RenderError, Rendered, Rendering, Selection, render, render_report, render_report_with,
     render_with,
@@ -94,24 +93,8 @@ fn errors_cross_threads_and_panics() {
 }
 
 #[test]
-fn an_io_error_keeps_its_code_and_the_released_fields() {
-    let cause = io::Error::from_raw_os_error(2);
-    let error = Error::io("a.yaml", &cause).and("advice");
-    assert_eq!(error.kind(), ErrorKind::Io);
-    assert_eq!(source::<io::Error>(&error).raw_os_error(), Some(2));
-    assert_eq!(error.to_string(), format!("a.yaml: {cause}\n  advice"));
-    assert!(matches!(error, Error::Other { exit: Exit::Io, more, .. } if more == ["advice"]));
-
-    let error = Error::io("ssh", &io::Error::new(io::ErrorKind::TimedOut, "no reply"));
-    assert_eq!(source::<io::Error>(&error).kind(), io::ErrorKind::TimedOut);
-    assert_eq!(source::<io::Error>(&error).to_string(), "no reply");
-}
-
-#[test]
-fn mistakes_in_the_file_and_unknown_names_have_kinds() {
+fn mistakes_in_the_file_have_a_kind() {
     assert_eq!(Version::load("name: [", None, None).err().unwrap().kind(), ErrorKind::Topology);
-    assert_eq!(find::service(&shop(), "wbe").unwrap_err().kind(), ErrorKind::UnknownService);
-    assert_eq!(find::node("shop-3", &shop()).unwrap_err().kind(), ErrorKind::UnknownNode);
 }
 
 #[test]

@@ -6,7 +6,6 @@ use std::process::Command;
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
-use crate::support::examples::top;
 use crate::support::fixtures::released::assert_keeps_keys;
 use crate::support::tools::{released_program, run};
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use rancher_gen::output::{ALL, Rendered, Selection, render_report};
+use rancher_gen::output::{Rendered, Selection, built_in, render_report};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::Tree;
 use rancher_topology::{Topology, load, validate};
@@ -33,7 +33,7 @@ pub fn rendered(text: &str) -> Rendered {
 /// Renders all outputs but `docs`, whose page takes most of the time. Another test should render such a topology completely.
 #[track_caller]
 pub fn without_docs(text: &str) -> Rendered {
-    let only = ALL.iter().map(|output| output.name()).filter(|name| *name != "docs").collect();
+    let only = built_in().iter().map(|output| output.name()).filter(|name| *name != "docs").collect();
     rendered_part(text, &Selection { only, node: None })
 }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 /// A flow as it is printed.
 #[derive(Serialize)]
 #[non_exhaustive]
-pub struct Row<'t> {
+pub(crate) struct Row<'t> {
     pub client: &'t str,
     pub server: &'t str,
     pub ports: String,
@@ -19,7 +19,7 @@ pub struct Row<'t> {
 
 impl Row<'_> {
     /// Returns the route, and the nodes that the flow is limited to.
-    pub fn route_with_scope(&self) -> String {
+    pub(crate) fn route_with_scope(&self) -> String {
         match self.scope {
             Scope::EveryNode => self.route.clone(),
             Scope::OwnNode => format!("{}, on the same node", self.route),
@@ -28,7 +28,7 @@ impl Row<'_> {
     }
 }
 
-pub fn row<'t>(topology: &'t Topology, flow: &Flow) -> Row<'t> {
+pub(crate) fn row<'t>(topology: &'t Topology, flow: &Flow) -> Row<'t> {
     Row {
         client: flow.client.name(topology),
         server: flow.server.name(topology),

@@ -9,7 +9,7 @@ use rancher_topology::topology::{NodeId, Topology};
 use super::failure::words::listed;
 
 /// Returns the reason for an interruption. `is_copied` is true if the update copies the data that has to move.
-pub fn reason(
+pub(crate) fn reason(
     (old, new): (&Topology, &Topology),
     plan: &Plan,
     simulation: &Simulation<'_>,

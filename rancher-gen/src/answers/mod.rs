@@ -1,32 +1,30 @@
 //! The answers of `reach`, `simulate`, `matrix` and `flows` as values. The terminal, JSON and the page print the same ones.
 //!
-//! This module is public only for the command line. It knows no arguments and does no I/O.
-
-#![expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
+//! This module knows no arguments and does no I/O.
 
 pub(crate) mod command;
-pub mod failure;
-pub mod flows;
-pub mod interruptions;
-pub mod matrix;
-pub mod reach;
+pub(crate) mod failure;
+pub(crate) mod flows;
+pub(crate) mod interruptions;
+pub(crate) mod matrix;
+pub(crate) mod reach;
 
 use std::sync::OnceLock;
 
-pub use rancher_topology::change::named::data;
+pub(crate) use rancher_topology::change::named::data;
 use rancher_topology::failure::Simulation;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::lint::Report;
 use rancher_topology::policy::SecurityPolicy;
 use rancher_topology::reach::Reach;
-pub use rancher_topology::reach::names;
+pub(crate) use rancher_topology::reach::names;
 use rancher_topology::{Span, Topology};
 
 use crate::report::place::{Lines, Position};
 
 /// A topology prepared for questions. Each part is computed once, on first use.
 #[non_exhaustive]
-pub struct Analysis<'t> {
+pub(crate) struct Analysis<'t> {
     pub topology: &'t Topology,
     pub flows: &'t FlowGraph,
     pub policy: &'t SecurityPolicy,
@@ -38,7 +36,7 @@ pub struct Analysis<'t> {
 
 impl<'t> Analysis<'t> {
     /// `text` is the topology file.
-    pub fn new(
+    pub(crate) fn new(
         topology: &'t Topology,
         flows: &'t FlowGraph,
         policy: &'t SecurityPolicy,
@@ -49,7 +47,7 @@ impl<'t> Analysis<'t> {
     }
 
     /// Returns `None` if the report has no topology.
-    pub fn of(report: &'t Report) -> Option<Self> {
+    pub(crate) fn of(report: &'t Report) -> Option<Self> {
         Some(Self::new(
             report.topology.as_ref()?,
             report.flows.as_ref()?,
@@ -58,16 +56,16 @@ impl<'t> Analysis<'t> {
         ))
     }
 
-    pub fn reach(&self) -> &Reach<'t> {
+    pub(crate) fn reach(&self) -> &Reach<'t> {
         self.reach.get_or_init(|| Reach::of(self.topology, self.flows, self.policy))
     }
 
-    pub fn simulation(&self) -> &Simulation<'t> {
+    pub(crate) fn simulation(&self) -> &Simulation<'t> {
         self.simulation.get_or_init(|| Simulation::with_flows(self.topology, self.flows))
     }
 
     /// Returns the start of a location in the topology file.
-    pub fn position(&self, span: Span) -> Position {
+    pub(crate) fn position(&self, span: Span) -> Position {
         self.lines.get_or_init(|| Lines::of(self.text)).range(span).0
     }
 }
@@ -75,7 +73,7 @@ impl<'t> Analysis<'t> {
 /// A question that cannot be asked, such as one with an unknown name.
 #[derive(Debug)]
 #[non_exhaustive]
-pub struct InvalidQuestion {
+pub(crate) struct InvalidQuestion {
     pub message: String,
     /// The remedy, followed by any further problems and their remedies.
     pub more: Vec<String>,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use rancher_gen::tree::{Difference, DifferenceKind};
+use crate::tree::{Difference, DifferenceKind};
 use rancher_topology::collections::CollectBTree as _;
 
 /// Returns a line for each file that differs. The same file on several nodes gets one line, as do all files of added or

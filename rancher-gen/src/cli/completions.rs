@@ -1,8 +1,8 @@
 //! `rancher-gen completions`.
 
+use crate::exit::Exit;
 use clap::CommandFactory as _;
 use clap_complete::Shell;
-use rancher_gen::exit::Exit;
 
 use super::{Cli, Failure};
 

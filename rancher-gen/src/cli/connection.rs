@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-use rancher_gen::deploy::{Cluster, Event};
-use rancher_gen::remote::{Access, Connection};
+use crate::deploy::{Cluster, Event};
+use crate::remote::{Access, Connection};
 use rancher_topology::Topology;
 
 use super::Failure;

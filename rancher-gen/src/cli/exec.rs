@@ -3,8 +3,8 @@
 use std::io::{IsTerminal as _, Read, Write as _};
 use std::process::Stdio;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::remote::Connection;
+use crate::exit::Exit;
+use crate::remote::Connection;
 use rancher_topology::Topology;
 
 use super::Failure;
@@ -107,7 +107,7 @@ pub(super) fn shell_words(
 }
 
 fn named_command<'t>(topology: &'t Topology, service: &str, name: &str) -> Result<&'t [String], Failure> {
-    let commands = &topology[rancher_gen::find::service(topology, service)?].commands;
+    let commands = &topology[crate::find::service(topology, service)?].commands;
     if let Some((_, words)) = commands.iter().find(|(known, _)| known.as_str() == name) {
         return Ok(words);
     }

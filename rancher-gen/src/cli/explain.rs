@@ -4,8 +4,8 @@ use rancher_topology::diagnostic::nearest;
 use rancher_topology::validate::{lint, lints};
 
 use super::Failure;
-use rancher_gen::exit::Exit;
-use rancher_gen::explain;
+use crate::exit::Exit;
+use crate::explain;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:

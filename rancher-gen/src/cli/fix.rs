@@ -11,9 +11,9 @@ use rancher_topology::validate::Mended;
 
 use super::Failure;
 use super::input::{self, Text};
-use rancher_gen::exit::Exit;
-use rancher_gen::report::Source;
-use rancher_gen::tree::unified_diff;
+use crate::exit::Exit;
+use crate::report::Source;
+use crate::tree::unified_diff;
 
 /// Returns the changes as a unified diff.
 pub(super) fn diff(source: &Source, text: &str) -> String {

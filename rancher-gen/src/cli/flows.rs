@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
+use crate::answers::flows::row;
+use crate::exit::Exit;
+use crate::quote;
 use clap::ValueEnum;
-use rancher_gen::answers::flows::row;
-use rancher_gen::exit::Exit;
-use rancher_gen::quote;
 use rancher_topology::Topology;
 use rancher_topology::flow::{Connection, FlowGraph, HopKind};
 use serde::Serialize;

@@ -5,7 +5,7 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::document::MOST_BYTES;
 
@@ -80,7 +80,7 @@ impl Revision {
         let archive = limited_output(&["--git-dir", repository, "archive", "--format=tar", tree])?;
         let copy = tempfile::tempdir().ok()?;
         tar::Archive::new(archive.as_slice()).unpack(&copy).ok()?;
-        rancher_gen::tree::pack(copy.path()).ok().map(String::into_bytes)
+        crate::tree::pack(copy.path()).ok().map(String::into_bytes)
     }
 
     /// Reads up to one byte past `most`. The name goes to standard input, so Git cannot take it for an option.

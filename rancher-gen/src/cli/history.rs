@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use rancher_gen::deploy::{Deployment, build_name, split_image};
-use rancher_gen::exit::Exit;
+use crate::deploy::{Deployment, build_name, split_image};
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::wording::with_and;
 use schemars::{JsonSchema, Schema};

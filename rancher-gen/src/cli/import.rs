@@ -5,11 +5,11 @@ use std::io::Write as _;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
+use crate::error::Error;
+use crate::exit::Exit;
+use crate::import::{Imported, Options, import};
+use crate::remote::quoted;
 use ipnet::Ipv4Net;
-use rancher_gen::error::Error;
-use rancher_gen::exit::Exit;
-use rancher_gen::import::{Imported, Options, import};
-use rancher_gen::remote::quoted;
 use rancher_topology::prelude::{Name, Severity};
 
 /// The most remarks under one heading on the terminal. The file has all of them.
@@ -81,11 +81,12 @@ pub(super) struct Login {
 
 impl Login {
     pub(super) fn options(&self, hosts: &[String]) -> Options {
-        let mut options = Options::default();
-        options.hosts = hosts.to_vec();
-        options.user.clone_from(&self.user);
-        options.ssh_config.clone_from(&self.ssh_config);
-        options
+        Options {
+            hosts: hosts.to_vec(),
+            user: self.user.clone(),
+            ssh_config: self.ssh_config.clone(),
+            ..Options::default()
+        }
     }
 
     /// Returns the same options for the next command.

@@ -10,9 +10,9 @@ use rancher_topology::{Diagnostic, Topology, validate};
 use super::Failure;
 use super::project::Project;
 use super::remote::quoted;
-use rancher_gen::report::Source;
+use crate::report::Source;
 
-pub(super) use rancher_gen::input::{Text, decoded, source, text};
+pub(super) use crate::input::{Text, decoded, source, text};
 
 /// The argument that names a topology.
 #[derive(Debug, Clone, clap::Args)]

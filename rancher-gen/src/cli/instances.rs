@@ -1,6 +1,6 @@
 //! The running copies of a service, for `logs` and `exec`.
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::Job;
 
@@ -30,12 +30,12 @@ pub(super) struct Instance {
 
 /// Returns the instances of a service, on one node or on all. There is at least one.
 pub(super) fn find(topology: &Topology, service: &str, node: Option<&str>) -> Result<Vec<Instance>, Failure> {
-    let id = rancher_gen::find::service(topology, service)?;
+    let id = crate::find::service(topology, service)?;
     if topology[id].is_in_pods() {
         let failure = Failure::said(Exit::Usage, format!("{service} runs in pods of Kubernetes"));
         return Err(failure.and("use kubectl: `rancher-gen kubernetes kubeconfig` fetches its configuration"));
     }
-    let only = node.map(|name| rancher_gen::find::node(name, topology)).transpose()?;
+    let only = node.map(|name| crate::find::node(name, topology)).transpose()?;
     // After `deploy --skip`, such a node has the job and its log.
     let spare = only.filter(|node| {
         topology[id].runs_once() && topology[id].job.iter().any(|job| job.spare_nodes.contains(node))

@@ -3,9 +3,9 @@
 use std::io::Write as _;
 use std::path::PathBuf;
 
-use rancher_gen::deploy::Operation;
-use rancher_gen::exit::Exit;
-use rancher_gen::find::{kubernetes, with_etcd};
+use crate::deploy::Operation;
+use crate::exit::Exit;
+use crate::find::{kubernetes, with_etcd};
 
 use super::Failure;
 use super::connection::ConnectionArgs;

@@ -52,9 +52,9 @@ use std::io::{IsTerminal as _, Write as _};
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-use rancher_gen::error::Error as Failure;
-use rancher_gen::exit::Exit;
-use rancher_gen::{environment, remote, table};
+use crate::error::Error as Failure;
+use crate::exit::Exit;
+use crate::{environment, remote, table};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -203,7 +203,7 @@ pub(crate) fn run() -> Exit {
 fn tell_failure(failure: &Failure) -> Exit {
     match failure {
         Failure::Topology(source, diagnostics) => {
-            tell(&rancher_gen::report::human(source, diagnostics, true));
+            tell(&crate::report::human(source, diagnostics, true));
         }
         _ => tell(&format!("error: {failure}\n")),
     }
@@ -317,7 +317,7 @@ fn coloured(diff: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{Cli, EXIT_CODES};
-    use rancher_gen::exit::Exit;
+    use crate::exit::Exit;
 
     #[test]
     fn the_arguments_are_well_defined() {

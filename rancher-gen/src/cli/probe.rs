@@ -1,9 +1,9 @@
 //! `rancher-gen probe`.
 
+use crate::exit::Exit;
+use crate::output::probe::script;
+use crate::template::Templates;
 use clap::builder::StyledStr;
-use rancher_gen::exit::Exit;
-use rancher_gen::output::probe::script;
-use rancher_gen::template::Templates;
 use rancher_topology::probe::{MOST_BLOCKED, MOST_DECLARED};
 
 use super::Failure;
@@ -50,7 +50,7 @@ Exit codes of the script:
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
     let nodes = match &args.node {
-        Some(name) => vec![rancher_gen::find::node(name, &topology)?],
+        Some(name) => vec![crate::find::node(name, &topology)?],
         None => topology.node_ids().collect(),
     };
     super::print(&script(&topology, &Templates::embedded(), &nodes)?)?;

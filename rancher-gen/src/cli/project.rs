@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Build, Sources};
 
@@ -81,7 +81,7 @@ impl Project {
         if let Some(archive) = self.archives.borrow().get(&folder) {
             return Ok(archive.clone());
         }
-        let archive = rancher_gen::tree::pack(&folder)?;
+        let archive = crate::tree::pack(&folder)?;
         self.archives.borrow_mut().insert(folder, archive.clone());
         Ok(archive)
     }

@@ -15,14 +15,14 @@ use super::input::Input;
 use super::project::{Project, SourceArgs};
 use super::validate::Deny;
 use super::{Failure, environment};
-use rancher_gen::exit::Exit;
-use rancher_gen::find::node;
-use rancher_gen::output::compose::{outdated, recreated};
-use rancher_gen::output::install::restarted;
-use rancher_gen::output::{self, Rendered, Selection};
-use rancher_gen::report;
-use rancher_gen::template::Templates;
-use rancher_gen::tree::{self, Entry, Options, Written};
+use crate::exit::Exit;
+use crate::find::node;
+use crate::output::compose::{outdated, recreated};
+use crate::output::install::restarted;
+use crate::output::{self, Rendered, Selection};
+use crate::report;
+use crate::template::Templates;
+use crate::tree::{self, Entry, Options, Written};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use rancher_gen::deploy::replay;
-use rancher_gen::exit::Exit;
+use crate::deploy::replay;
+use crate::exit::Exit;
 
 use super::deploy::{Kind, refusal};
 use super::{Failure, Format, input};

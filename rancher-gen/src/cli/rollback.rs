@@ -1,6 +1,6 @@
 //! `rancher-gen rollback`.
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 
 use super::Failure;
 use super::deploy::{CommonArgs, Kind, Run};

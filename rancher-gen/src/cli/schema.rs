@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 
 use super::Failure;
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -55,7 +55,7 @@ enum Of {
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let schema = match args.of {
         Of::Topology => rancher_topology::document::schema(),
-        Of::Findings => rancher_gen::report::schema(),
+        Of::Findings => crate::report::schema(),
         Of::Reach => super::reach::schema(),
         Of::Matrix => super::matrix::schema(),
         Of::MatrixRules => super::rules::matrix::schema(),
@@ -66,7 +66,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         Of::Audit => super::audit::schema(),
         Of::RulesOpen => super::rules::open::schema(),
         Of::Products => super::products::schema(),
-        Of::Deploy => schemars::schema_for!(rancher_gen::deploy::Report),
+        Of::Deploy => schemars::schema_for!(crate::deploy::Report),
         Of::History => super::history::schema(),
         Of::Drill => super::trial::drill::schema(),
         Of::Status => super::status::schema(),

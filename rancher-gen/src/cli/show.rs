@@ -1,9 +1,9 @@
 //! `rancher-gen show`.
 
+use crate::exit::Exit;
+use crate::output::install::add_patroni_texts;
+use crate::show::to_yaml;
 use clap::ValueEnum;
-use rancher_gen::exit::Exit;
-use rancher_gen::output::install::add_patroni_texts;
-use rancher_gen::show::to_yaml;
 use rancher_topology::shown::{Shown, resolved};
 
 use super::Failure;

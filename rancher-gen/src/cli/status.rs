@@ -1,11 +1,11 @@
 //! `rancher-gen status`.
 
-use rancher_gen::deploy::{
+use crate::deploy::{
     Absence, Advice, AdviceEffect, AdvisedAction, BackupAges, Certificate, Cluster, InstanceStatus,
     JobResult, MemberRole, Status, UnreportedInstance, build_name, split_image,
 };
-use rancher_gen::exit::Exit;
-use rancher_gen::output::map::{Health, Live};
+use crate::exit::Exit;
+use crate::output::map::{Health, Live};
 use rancher_topology::Topology;
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
@@ -78,8 +78,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
 /// Returns a status as the map shows it.
 pub(super) fn live(status: Status) -> Live {
-    let mut live = Live::default();
-    live.problems = [status.problems, status.warnings].concat();
+    let mut live = Live { problems: [status.problems, status.warnings].concat(), ..Live::default() };
     live.problems.extend(status.deployments.iter().map(|holder| running_deployment(holder)));
     for instance in status.services {
         let mut health = Health::default();

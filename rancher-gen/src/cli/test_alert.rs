@@ -1,6 +1,6 @@
 //! `rancher-gen test-alert`.
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 
 use super::Failure;
 use super::connection::ConnectionArgs;

@@ -9,8 +9,8 @@ use rancher_topology::validate::{mend_with, validate_with};
 use super::input::{Input, Text};
 use super::project::{Project, SourceArgs};
 use super::{Failure, fix};
-use rancher_gen::exit::Exit;
-use rancher_gen::report::{self, Source};
+use crate::exit::Exit;
+use crate::report::{self, Source};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:

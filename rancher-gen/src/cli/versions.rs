@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
-use rancher_gen::output::{self, Selection};
-use rancher_gen::report::Source;
-use rancher_gen::template::Templates;
-use rancher_gen::tree::Tree;
+use crate::output::{self, Selection};
+use crate::report::Source;
+use crate::template::Templates;
+use crate::tree::Tree;
 use rancher_topology::lint::Report;
 use rancher_topology::rollout::Unchecked;
 use rancher_topology::topology::Sources;

@@ -67,11 +67,9 @@ pub use rollback::Earlier;
 pub use secrets::Secrets;
 pub use simulation::SimulatedNodes;
 pub use status::{Absence, InstanceStatus, JobResult, RecoverySpan, Status, UnreportedInstance};
-#[doc(hidden)]
-pub use step::drill::{Difference, Drill};
+pub(crate) use step::drill::Drill;
 pub use visits::SiteStatus;
-#[doc(hidden)]
-pub use {
+pub(crate) use {
     history::{build_name, split_image},
     survey::healthy::Files,
 };
@@ -84,9 +82,8 @@ pub fn plan(old: &Version, new: &Version, options: &Options) -> Plan {
 }
 
 /// Like [`plan`], for old files that another release may have rendered.
-#[doc(hidden)]
 #[must_use]
-pub fn plan_from_files(old: &Topology, files: &Files, new: &Version, options: &Options) -> Plan {
+pub(crate) fn plan_from_files(old: &Topology, files: &Files, new: &Version, options: &Options) -> Plan {
     let survey = &healthy::survey(old, files, new);
     let request = &Request::from_options(options);
     plan::make(PlanInput { topology: &new.topology, record: &new.record, request, options, survey }).plan

@@ -39,9 +39,8 @@ pub struct Earlier {
 
 impl Earlier {
     /// Returns the topology of that version.
-    #[doc(hidden)]
     #[must_use]
-    pub fn topology(&self) -> &Topology {
+    pub(crate) fn topology(&self) -> &Topology {
         self.version.topology()
     }
 
@@ -52,8 +51,7 @@ impl Earlier {
     }
 
     /// Adds a note to the plan of the rollback.
-    #[doc(hidden)]
-    pub fn note(&mut self, text: &str) {
+    pub(crate) fn note(&mut self, text: &str) {
         self.notes.push(text.to_owned());
     }
 

@@ -29,7 +29,8 @@ use rancher_topology::prelude::{Layout, Name, Report};
 
 use self::compose::{Files, Project, Read, Value};
 use self::frame::{Node, PLACEHOLDER, RESERVED, valid_name};
-pub use self::servers::{servers, servers_and_warnings};
+pub use self::servers::servers;
+pub(crate) use self::servers::servers_and_warnings;
 use self::service::{Draft, Site};
 use crate::error::Error;
 

@@ -21,8 +21,7 @@ pub fn servers(options: &Options) -> Result<String, Error> {
 }
 
 /// Like [`servers`], with warnings about the upkeep of the machines.
-#[doc(hidden)]
-pub fn servers_and_warnings(options: &Options) -> Result<(String, Vec<String>), Error> {
+pub(crate) fn servers_and_warnings(options: &Options) -> Result<(String, Vec<String>), Error> {
     sources::check(options)?;
     let (remotes, nodes) = sources::surveyed(options, node_name)?;
     let text = text(&nodes).map_err(|error| Error::said(Exit::Topology, error.to_string()))?;

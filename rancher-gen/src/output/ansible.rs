@@ -18,7 +18,7 @@ use crate::tree::Mode;
 
 /// The `ansible` output.
 #[derive(Debug)]
-pub struct Ansible;
+pub(crate) struct Ansible;
 
 /// The files that are the same for every topology.
 const FILES: [&str; 7] =

@@ -10,28 +10,28 @@
 //! Among the outputs, `systemd` and `rancher` use `compose`, and `install` uses `compose`, `systemd` and `haproxy`. `ansible` and
 //! Terraform's `setup` use `compose` and `install`.
 
-pub mod ansible;
+pub(crate) mod ansible;
 mod charts;
 pub mod compose;
 mod consistency;
-pub mod docs;
+pub(crate) mod docs;
 pub(crate) mod guard;
 pub(crate) mod haproxy;
 mod held;
-pub mod install;
-pub mod iptables;
+pub(crate) mod install;
+pub(crate) mod iptables;
 pub(crate) mod jobs;
 #[doc(hidden)]
 pub mod map;
-pub mod probe;
-pub mod rancher;
+pub(crate) mod probe;
+pub(crate) mod rancher;
 mod readme;
 pub(crate) mod second_ports;
 mod secrets;
 mod selection;
 pub mod ssh;
-pub mod systemd;
-pub mod terraform;
+pub(crate) mod systemd;
+pub(crate) mod terraform;
 
 use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,8 +45,7 @@ use rancher_topology::topology::{ConfigFile, NodeId};
 use serde::Serialize;
 use thiserror::Error;
 
-#[doc(hidden)]
-pub use self::readme::{README_OUTPUT, add_readmes};
+pub(crate) use self::readme::{README_OUTPUT, add_readmes};
 pub use self::selection::Selection;
 use crate::parallel;
 use crate::quote::Unquotable;

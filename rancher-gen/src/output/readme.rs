@@ -12,8 +12,7 @@ use crate::template::{Raw, Templates, built_in_file};
 use crate::tree::{File, Mode, Tree};
 
 /// The name of these files in a manifest. It is no output, because `--only` cannot select it.
-#[doc(hidden)]
-pub const README_OUTPUT: &str = "readme";
+pub(crate) const README_OUTPUT: &str = "readme";
 
 /// The guide to using the outputs without the installer.
 const GUIDE: &str =
@@ -75,8 +74,11 @@ struct Readme<'t> {
 ///
 /// # Errors
 /// Fails if a user's template is invalid.
-#[doc(hidden)]
-pub fn add_readmes(topology: &Topology, templates: &Templates, tree: &mut Tree) -> Result<(), RenderError> {
+pub(crate) fn add_readmes(
+    topology: &Topology,
+    templates: &Templates,
+    tree: &mut Tree,
+) -> Result<(), RenderError> {
     let kinds = FileKind::all();
     let mut nodes: Vec<&str> = topology.nodes.iter().map(|node| node.name.as_str()).collect();
     nodes.retain(|node| {

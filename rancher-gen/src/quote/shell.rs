@@ -19,7 +19,7 @@ pub fn sh(value: &str) -> Result<String, Unquotable> {
 
 /// Quotes a word for a shell. No argument can contain a NUL character, so it is dropped.
 #[must_use]
-pub fn quoted(word: &str) -> String {
+pub(crate) fn quoted(word: &str) -> String {
     sh(&word.replace('\0', "")).unwrap_or_default()
 }
 

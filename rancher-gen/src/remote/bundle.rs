@@ -12,7 +12,7 @@ use super::{Host, quoted};
 
 /// A node's rendered folder with the files that nodes share, at their paths in the rendered tree.
 #[derive(Debug, Clone, Default)]
-pub struct Bundle {
+pub(crate) struct Bundle {
     /// The path, the contents and the permissions of each file.
     pub files: Vec<(String, Arc<str>, u32)>,
     /// The lines of `secrets.env` with new values.
@@ -21,7 +21,7 @@ pub struct Bundle {
 
 impl Bundle {
     /// Returns the files that install a node.
-    pub fn of(tree: &Tree, host: &Host) -> Self {
+    pub(crate) fn of(tree: &Tree, host: &Host) -> Self {
         let folder = format!("nodes/{}/", host.name);
         let files = tree.below(&folder).chain(tree.below("cluster/"));
         let mode = |mode: Mode| if mode == Mode::Executable { 0o755 } else { 0o644 };
@@ -30,7 +30,7 @@ impl Bundle {
     }
 
     /// Returns a folder with nothing but `install.sh`. It can report on a node, whichever version is installed there.
-    pub fn bare(host: &Host) -> Self {
+    pub(crate) fn bare(host: &Host) -> Self {
         // The built-in template takes no values, so it cannot fail.
         static SCRIPT: LazyLock<Arc<str>> = LazyLock::new(|| {
             Templates::embedded().render("install/install.sh.j2", &()).unwrap_or_default().into()
@@ -50,7 +50,7 @@ impl Bundle {
     }
 
     /// Adds a file to the node's folder.
-    pub fn add(&mut self, host: &Host, name: &str, contents: Arc<str>, mode: u32) {
+    pub(crate) fn add(&mut self, host: &Host, name: &str, contents: Arc<str>, mode: u32) {
         self.files.push((format!("nodes/{}/{name}", host.name), contents, mode));
     }
 

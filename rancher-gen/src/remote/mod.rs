@@ -16,8 +16,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::exit::Exit;
-pub use crate::parallel::locked;
-pub use crate::quote::shell::quoted;
+pub(crate) use crate::parallel::locked;
+pub(crate) use crate::quote::shell::quoted;
 use crate::{output, parallel};
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider};
@@ -27,11 +27,11 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use announced::{Announced, SILENCE, WAITING};
 pub(crate) use aws::is_access_denied;
-pub use aws::{AwsBalancers, MustPass, ScriptResult, SystemsManager};
-pub use bundle::Bundle;
+pub(crate) use aws::{AwsBalancers, MustPass, SystemsManager};
+pub(crate) use bundle::Bundle;
 pub(crate) use installer::Installer;
 pub(crate) use protocol::Nodes;
-pub use protocol::Prerequisite;
+pub(crate) use protocol::Prerequisite;
 
 use self::protocol::failure::Problem;
 use self::protocol::reports::Status;
@@ -39,7 +39,7 @@ use self::protocol::state::NodeState;
 use crate::error::Error;
 
 /// Receives a line for people about a wait or a minor failure.
-pub type Notify = dyn Fn(&str) + Send + Sync;
+pub(crate) type Notify = dyn Fn(&str) + Send + Sync;
 
 /// The way to the nodes. The default uses the user's configuration of ssh, and on AWS the folder `rendered` or else the nodes' bucket.
 #[derive(Debug, Clone, Default)]
@@ -54,14 +54,16 @@ pub struct Access {
     /// On AWS, the saved `terraform output -json`, which replaces `rendered`.
     pub deployment: Option<PathBuf>,
     /// True if the nodes are those of `rancher-gen trial`. Builds then write to no registry and to no cache.
-    #[doc(hidden)]
-    pub is_trial: bool,
+    pub(crate) is_trial: bool,
 }
 
 impl Access {
     /// Returns the connection to the nodes. It contacts a node when the first script runs there.
-    #[doc(hidden)]
-    pub fn open(&self, topology: &Topology, notify: Arc<Notify>) -> Result<Box<dyn Connection>, Error> {
+    pub(crate) fn open(
+        &self,
+        topology: &Topology,
+        notify: Arc<Notify>,
+    ) -> Result<Box<dyn Connection>, Error> {
         if *topology.deploy == Deploy::SystemsManager {
             if self.user.is_some() || self.ssh_config.is_some() {
                 return Err(Error::said(
@@ -79,7 +81,7 @@ impl Access {
 /// A machine that is a node, or was one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub struct Host {
+pub(crate) struct Host {
     pub name: String,
     /// The address that identifies the machine. It stays when a cluster gets a mesh.
     pub address: Ipv4Addr,
@@ -102,7 +104,7 @@ pub struct Host {
 }
 
 impl Host {
-    pub fn of(topology: &Topology, node: NodeId) -> Self {
+    pub(crate) fn of(topology: &Topology, node: NodeId) -> Self {
         let is_aws = *topology.network.provider == Provider::Aws;
         Self {
             name: topology[node].name.to_string(),
@@ -123,13 +125,18 @@ impl Host {
     }
 
     /// Returns the nodes of a topology, except those with a name in `skip`.
-    pub fn all(topology: &Topology, skip: &[String]) -> Vec<Self> {
+    pub(crate) fn all(topology: &Topology, skip: &[String]) -> Vec<Self> {
         let hosts = topology.node_ids().map(|node| Self::of(topology, node));
         hosts.filter(|host| !skip.contains(&host.name)).collect()
     }
 
     /// Returns a machine that the topology no longer has. It is reached like the nodes behind the bastion.
-    pub fn former(topology: &Topology, name: &str, address: Ipv4Addr, destination: Option<&String>) -> Self {
+    pub(crate) fn former(
+        topology: &Topology,
+        name: &str,
+        address: Ipv4Addr,
+        destination: Option<&String>,
+    ) -> Self {
         // The destination comes from a node, so it must not become an option of ssh or a command.
         let is_plain = |own: &&String| is_ssh_destination(own);
         let has_successor = topology.node_named(name).is_some();
@@ -153,7 +160,7 @@ impl Host {
 }
 
 /// Returns the connection to a machine that is in no topology. `name` is a destination of ssh.
-pub fn by_name(
+pub(crate) fn by_name(
     name: &str,
     user: Option<String>,
     config: Option<PathBuf>,
@@ -178,7 +185,7 @@ pub(crate) fn configured(name: &str, config: Option<PathBuf>) -> Option<(String,
 }
 
 /// A script for Bash, which runs as root.
-pub struct Script<'a> {
+pub(crate) struct Script<'a> {
     pub text: String,
     pub input: &'a [u8],
     /// True if it has to arrive through a new connection, which proves that the firewall allows one.
@@ -188,21 +195,21 @@ pub struct Script<'a> {
 }
 
 impl Script<'_> {
-    pub fn new(text: String) -> Self {
+    pub(crate) fn new(text: String) -> Self {
         Self { text, input: &[], reconnects: false, on_line: &|_| {} }
     }
 }
 
 /// The output and the result of a script.
 #[derive(Debug, Default)]
-pub struct Output {
+pub(crate) struct Output {
     pub succeeded: bool,
     pub stdout: String,
     pub stderr: String,
 }
 
 /// A way to run scripts on the nodes. An error is the reason why a node cannot be reached.
-pub trait Connection: Sync {
+pub(crate) trait Connection: Sync {
     fn run(&self, host: &Host, script: &Script<'_>) -> Result<Output, String>;
 
     /// Like `run`, but a node whose login takes long counts as silent.
@@ -249,10 +256,10 @@ pub(crate) fn statuses(nodes: &dyn Nodes, topology: &Topology) -> Vec<Answer> {
 }
 
 /// The most nodes that are contacted at the same time. Each one needs two local processes.
-pub const MOST_AT_ONCE: usize = 64;
+pub(crate) const MOST_AT_ONCE: usize = 64;
 
 /// Works on all items at the same time, and returns the results in their order.
-pub fn on_all<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+pub(crate) fn on_all<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
     #[cfg(test)]
     if IN_ORDER.get() {
         return items.iter().map(work).collect();

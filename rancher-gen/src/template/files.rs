@@ -45,9 +45,8 @@ fn is_jinja(path: &str) -> bool {
 ///
 /// # Panics
 /// If there is no such file. Callers pass literals.
-#[doc(hidden)]
 #[must_use]
-pub fn built_in_file(path: &str) -> &'static str {
+pub(crate) fn built_in_file(path: &str) -> &'static str {
     let Ok(position) = FILES.binary_search_by_key(&path, |(known, _)| known) else {
         panic!("templates/{path} does not exist");
     };

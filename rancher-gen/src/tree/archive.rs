@@ -53,8 +53,7 @@ pub fn pack(folder: &Path) -> io::Result<String> {
 }
 
 /// Lists a folder as [`pack`] sees it. The list ends soon after the limit, so a wrong path costs little time.
-#[doc(hidden)]
-pub fn packed_paths(folder: &Path) -> impl Iterator<Item = PathBuf> {
+pub(crate) fn packed_paths(folder: &Path) -> impl Iterator<Item = PathBuf> {
     walk(folder).flatten().take(MOST_ENTRIES + 1).map(DirEntry::into_path)
 }
 

@@ -70,7 +70,7 @@ impl Manifest {
 
 /// SHA-256 in hexadecimal.
 #[must_use]
-pub fn digest(contents: &[u8]) -> String {
+pub(crate) fn digest(contents: &[u8]) -> String {
     let digits = Sha256::digest(contents).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.map(|digit| char::from(b"0123456789abcdef"[usize::from(digit)])).collect()
 }

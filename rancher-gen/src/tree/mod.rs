@@ -20,16 +20,14 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-pub(crate) use archive::id_of_archive;
-pub use archive::{pack, packed_paths};
+pub use archive::pack;
+pub(crate) use archive::{id_of_archive, packed_paths};
 pub use compare::{Difference, DifferenceKind, check, diff, unified_diff};
 pub use manifest::Entry;
-#[doc(hidden)]
-pub use manifest::digest;
+pub(crate) use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
-#[doc(hidden)]
-pub use read::outputs_below;
+pub(crate) use read::outputs_below;
 pub use read::{
     environment, keep_environment, keep_source, keep_terraform_source, read, source, terraform_source,
 };

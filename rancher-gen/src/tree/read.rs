@@ -111,8 +111,7 @@ pub fn read(out: &Path) -> Result<BTreeMap<String, Arc<str>>, TreeError> {
 ///
 /// # Errors
 /// When the manifest cannot be read.
-#[doc(hidden)]
-pub fn outputs_below(out: &Path, prefix: &str) -> Result<BTreeSet<String>, TreeError> {
+pub(crate) fn outputs_below(out: &Path, prefix: &str) -> Result<BTreeSet<String>, TreeError> {
     if !out.is_dir() {
         return Ok(BTreeSet::new());
     }

@@ -8,7 +8,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use rancher_gen::answers;
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::document::{read, read_in};
@@ -58,10 +57,19 @@ const RESULTS: [&str; 9] =
 fn result(report: &Report, name: &'static str) -> String {
     if name == "answers" {
         let (topology, flows) = (report.topology.as_ref().unwrap(), report.flows.as_ref().unwrap());
-        let rows: Vec<_> = flows.flows().map(|flow| answers::flows::row(topology, flow)).collect();
-        let simulation = Simulation::with_flows(topology, flows);
-        let losses = answers::failure::smallest::json(&simulation, &simulation.search_losses(50));
-        return serde_json::to_string(&(rows, losses)).unwrap();
+        // The location of a flow moves with each edit.
+        let rows = flows.flows().map(|flow| {
+            (
+                flow.client.name(topology),
+                flow.server.name(topology),
+                flow.ports,
+                &flow.route,
+                flow.scope,
+                flow.reason,
+            )
+        });
+        let losses = Simulation::with_flows(topology, flows).search_losses(50);
+        return format!("{:?} {losses:?}", rows.collect::<Vec<_>>());
     }
     let rendered = match render_report(report, &TEMPLATES, &Selection { only: vec![name], node: None }) {
         Ok(rendered) => rendered.unwrap(),

@@ -1,6 +1,5 @@
 //! MkDocs builds the manual as GitHub shows it.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::sync::PoisonError;
 

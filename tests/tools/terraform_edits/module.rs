@@ -7,11 +7,11 @@ use serde_json::Value;
 
 use super::private::PRIVATE;
 use super::project::RENAMES;
-use crate::support::examples::{HARDENED, onto, rendered, top, web_aws, without_docs};
+use crate::support::examples::{HARDENED, onto, rendered, web_aws, without_docs};
 use crate::support::fixtures::inventory::INVENTORY;
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::Folder;
-use crate::support::tools::{installed, program, run};
+use crate::support::tools::{installed, run};
 
 const CALLER: &str = r#"
 module "shop" {

@@ -1,12 +1,12 @@
 //! The answers of `simulate`.
 
 pub(crate) mod data;
-pub mod outcome;
-pub mod partition;
-pub mod smallest;
-pub mod verdict;
-pub mod words;
-pub mod writes;
+pub(crate) mod outcome;
+pub(crate) mod partition;
+pub(crate) mod smallest;
+pub(crate) mod verdict;
+pub(crate) mod words;
+pub(crate) mod writes;
 
 use rancher_topology::failure::{Location, NotNamed, Outcome, Partition, Simulation};
 
@@ -17,7 +17,7 @@ const MOST_PARTITIONS: usize = 100;
 
 /// The values of the options of `simulate`.
 #[derive(Default)]
-pub struct Question {
+pub(crate) struct Question {
     pub fail: Vec<String>,
     /// Each is a list of nodes and zones, separated by commas.
     pub isolate: Vec<String>,
@@ -27,7 +27,7 @@ pub struct Question {
 
 impl Question {
     /// Simulates the failures and partitions. Reports all invalid names at once.
-    pub fn answer(&self, simulation: &Simulation<'_>) -> Result<Outcome, InvalidQuestion> {
+    pub(crate) fn answer(&self, simulation: &Simulation<'_>) -> Result<Outcome, InvalidQuestion> {
         if self.isolate.len() + self.cut.len() > MOST_PARTITIONS {
             let message = format!("a question can have up to {MOST_PARTITIONS} partitions");
             return Err(InvalidQuestion::new(message, "name zones, or several nodes in one --isolate"));

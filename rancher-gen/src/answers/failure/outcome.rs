@@ -13,7 +13,7 @@ use super::{partition, verdict, words, writes};
 use crate::answers::flows::{Row, row};
 
 /// Returns the components that may fail over, each with the condition.
-pub fn failovers(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+pub(crate) fn failovers(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
     let rows = simulation.failovers(outcome).into_iter().map(|thing| {
         let condition = match thing {
             Thing::LoadBalancer(_) => "a failed node had the virtual address",
@@ -40,7 +40,7 @@ pub(super) fn json_partly_lost(simulation: &Simulation<'_>, outcome: &Outcome) -
 }
 
 /// Returns the advice and the remarks on an outcome.
-pub fn notes(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
+pub(crate) fn notes(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<String> {
     let topology = simulation.topology();
     let round_robin = simulation.dead_proxies(outcome).into_iter().map(|(id, [dead, all])| {
         format!(
@@ -113,7 +113,7 @@ fn requires_hint(simulation: &Simulation<'_>, outcome: &Outcome) -> Option<Strin
     })
 }
 
-pub fn state(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
+pub(crate) fn state(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
     match outcome.losses.get(&thing) {
         _ if works => "works",
         Some(Loss { certain: false, .. }) => "may be lost",
@@ -122,7 +122,7 @@ pub fn state(works: bool, outcome: &Outcome, thing: Thing) -> &'static str {
 }
 
 /// Returns the lost components with their causes, most direct first. A completely lost mesh is one row.
-pub fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+pub(crate) fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
     let topology = simulation.topology();
     let mesh_is_lost = |mesh: MeshId| {
         topology[mesh].services.iter().all(|id| outcome.losses.contains_key(&Thing::Service(*id)))
@@ -160,7 +160,7 @@ fn remarks(topology: &Topology, outcome: &Outcome) -> Vec<rancher_topology::ranc
 
 /// The container counts of a service or a mesh.
 #[non_exhaustive]
-pub struct Members {
+pub(crate) struct Members {
     pub name: String,
     pub quorum: Quorum,
     pub left: usize,
@@ -174,7 +174,7 @@ fn servers<'a>(topology: &'a Topology, outcome: &'a Outcome) -> impl Iterator<It
     outcome.services.iter().filter(|state| !topology[state.service].is_job())
 }
 
-pub fn members(topology: &Topology, outcome: &Outcome) -> Vec<Members> {
+pub(crate) fn members(topology: &Topology, outcome: &Outcome) -> Vec<Members> {
     let of_mesh = |state: &&ServiceState| mesh_of(topology, Thing::Service(state.service)).is_none();
     let declared = servers(topology, outcome).filter(of_mesh).map(|state| {
         let service = &topology[state.service];
@@ -318,7 +318,7 @@ struct Remark {
     source: &'static str,
 }
 
-pub fn json<'t>(simulation: &Simulation<'t>, outcome: &Outcome) -> impl Serialize + use<'t> {
+pub(crate) fn json<'t>(simulation: &Simulation<'t>, outcome: &Outcome) -> impl Serialize + use<'t> {
     let topology = simulation.topology();
     let name = |thing| simulation.thing_name(thing);
     let count = |state: &ServiceState| Count {

@@ -19,7 +19,7 @@ pub(super) fn describe(simulation: &Simulation<'_>, partition: &Partition) -> St
 }
 
 /// Returns the nodes and zones that a partition names.
-pub fn locations(partition: &Partition) -> Vec<Location> {
+pub(crate) fn locations(partition: &Partition) -> Vec<Location> {
     match partition {
         Partition::Isolate(locations) => locations.clone(),
         Partition::Cut(first, second) => vec![*first, *second],
@@ -39,7 +39,7 @@ fn service_name(simulation: &Simulation<'_>, id: ServiceId) -> String {
 }
 
 /// Returns each quorum whose members are separated, with the side that keeps it.
-pub fn quorum_sides(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+pub(crate) fn quorum_sides(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
     let rows = outcome.split.quorums.iter().map(|(id, nodes)| {
         let side = if nodes.is_empty() {
             "no side".to_owned()
@@ -52,7 +52,7 @@ pub fn quorum_sides(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[Stri
 }
 
 /// Returns the service, the nodes and the cause of the instances that run and cannot work.
-pub fn stranded(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 3]> {
+pub(crate) fn stranded(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 3]> {
     let rows = outcome.stranded.iter().map(|stranded| {
         let cause = words::cause(simulation, outcome, Thing::Service(stranded.service), &stranded.cause);
         [
@@ -65,7 +65,7 @@ pub fn stranded(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 
 }
 
 /// Returns the nodes of each group of proxies that accept visitors and cannot serve them, with the entry point.
-pub fn failing_proxies(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
+pub(crate) fn failing_proxies(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 2]> {
     let rows = outcome.split.failing_proxies.iter().map(|proxy| {
         let entry = simulation.thing_name(Thing::Entry(proxy.entry));
         [

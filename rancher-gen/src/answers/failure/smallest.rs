@@ -17,7 +17,7 @@ const MOST: usize = 12;
 
 /// A family of failure sets that take a component down, or a remark on the search.
 #[non_exhaustive]
-pub struct Row<'s> {
+pub(crate) struct Row<'s> {
     /// The number of failures in each set.
     pub size: String,
     pub text: String,
@@ -25,14 +25,14 @@ pub struct Row<'s> {
 }
 
 /// Describes the smallest failures of one component.
-pub fn rows<'s>(simulation: &Simulation<'_>, answer: &'s SmallestFailures) -> Vec<Row<'s>> {
+pub(crate) fn rows<'s>(simulation: &Simulation<'_>, answer: &'s SmallestFailures) -> Vec<Row<'s>> {
     let mut rows = found(simulation, &answer.smallest, "");
     rows.extend(answer.nodes.iter().flat_map(|nodes| found(simulation, nodes, "nodes only: ")));
     rows
 }
 
 /// Returns the kind, the names and the losses of each single failure.
-pub fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[String; 3]> {
+pub(crate) fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[String; 3]> {
     let rows = search.singles.iter().map(|single| {
         let names: Vec<&str> =
             single.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
@@ -44,7 +44,7 @@ pub fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[String; 3]>
 }
 
 /// Returns the notes on the failovers that single failures cause, and on the confirmed writes that they may cost.
-pub fn notes(simulation: &Simulation<'_>, search: &Search) -> Vec<String> {
+pub(crate) fn notes(simulation: &Simulation<'_>, search: &Search) -> Vec<String> {
     let failovers = search.singles.iter().flat_map(|single| simulation.failovers(&single.outcome));
     let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect_btree();
     let mut notes = Vec::new();
@@ -70,7 +70,7 @@ pub fn notes(simulation: &Simulation<'_>, search: &Search) -> Vec<String> {
 }
 
 /// Returns the kind and the name of a component.
-pub fn subject(simulation: &Simulation<'_>, subject: Subject) -> (&'static str, String) {
+pub(crate) fn subject(simulation: &Simulation<'_>, subject: Subject) -> (&'static str, String) {
     let topology = simulation.topology();
     match subject {
         Subject::Quorum(id) => ("quorum", topology[id].name.to_string()),
@@ -203,7 +203,7 @@ struct Single {
     stranded: Vec<partition::StrandedJson>,
 }
 
-pub fn json(simulation: &Simulation<'_>, search: &Search) -> impl Serialize + use<> {
+pub(crate) fn json(simulation: &Simulation<'_>, search: &Search) -> impl Serialize + use<> {
     let named = |failure: &rancher_topology::failure::Failure| Named {
         kind: words::failure_kind(*failure),
         name: simulation.failure_name(*failure).to_owned(),

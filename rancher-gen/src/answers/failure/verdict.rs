@@ -6,7 +6,7 @@ use super::{data, partition, words};
 
 /// The availability of a cluster after failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Availability {
+pub(crate) enum Availability {
     Whole,
     /// No component is lost, and some clients fail all the same.
     Partial,
@@ -16,7 +16,7 @@ pub enum Availability {
 }
 
 impl Availability {
-    pub fn of(simulation: &Simulation<'_>, outcome: &Outcome) -> Self {
+    pub(crate) fn of(simulation: &Simulation<'_>, outcome: &Outcome) -> Self {
         match outcome.lost().map(|(_, loss)| loss.certain).max() {
             Some(true) => Self::Lost,
             Some(false) => Self::MayBeLost,
@@ -34,7 +34,7 @@ fn has_failing_requests(outcome: &Outcome) -> bool {
 }
 
 /// Returns the worst fate of confirmed writes, including the data that only the failed disks have.
-pub fn durability(simulation: &Simulation<'_>, outcome: &Outcome) -> Durability {
+pub(crate) fn durability(simulation: &Simulation<'_>, outcome: &Outcome) -> Durability {
     if !data::losses(simulation, outcome).is_empty() {
         return Durability::AtRisk;
     }
@@ -42,12 +42,12 @@ pub fn durability(simulation: &Simulation<'_>, outcome: &Outcome) -> Durability 
 }
 
 /// Names the failures, and sums up their effect. `lost` is the number of rows of lost components.
-pub fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
+pub(crate) fn headline(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
     format!("{}: {}", event(simulation, outcome), effect(simulation, outcome, lost))
 }
 
 /// Names the failures and partitions.
-pub fn event(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
+pub(crate) fn event(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     let mut events = Vec::new();
     let names: Vec<&str> = outcome.failures.iter().map(|failure| simulation.failure_name(*failure)).collect();
     if !names.is_empty() {
@@ -60,7 +60,7 @@ pub fn event(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
 }
 
 /// Sums up the effect of the failures. `lost` is the number of rows of lost components.
-pub fn effect(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
+pub(crate) fn effect(simulation: &Simulation<'_>, outcome: &Outcome, lost: usize) -> String {
     let components = if lost == 1 { "1 component".to_owned() } else { format!("{lost} components") };
     let availability = Availability::of(simulation, outcome);
     let effect = match availability {

@@ -8,7 +8,7 @@ use rancher_topology::topology::NodeId;
 /// The maximum number of names per list in text output. JSON is complete.
 const MOST: usize = 8;
 
-pub const fn failure_kind(failure: Failure) -> &'static str {
+pub(crate) const fn failure_kind(failure: Failure) -> &'static str {
     match failure {
         Failure::Node(_) => "node",
         Failure::Zone(_) => "zone",
@@ -18,7 +18,7 @@ pub const fn failure_kind(failure: Failure) -> &'static str {
     }
 }
 
-pub const fn thing_kind(thing: Thing) -> &'static str {
+pub(crate) const fn thing_kind(thing: Thing) -> &'static str {
     match thing {
         Thing::Node(_) => "node",
         Thing::Service(_) => "service",
@@ -31,7 +31,7 @@ pub const fn thing_kind(thing: Thing) -> &'static str {
 }
 
 /// Joins names with commas. A long list ends in "and N more".
-pub fn listed<T: AsRef<str>>(names: &[T]) -> String {
+pub(crate) fn listed<T: AsRef<str>>(names: &[T]) -> String {
     let shown = if names.len() > MOST { 3 } else { names.len() };
     let mut out = names[..shown].iter().map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
     if shown < names.len() {
@@ -130,7 +130,7 @@ pub(super) fn why(simulation: &Simulation<'_>, outcome: &Outcome, thing: Thing) 
 }
 
 /// Describes the failure sets of a cut.
-pub fn cut(simulation: &Simulation<'_>, cut: &Cut) -> String {
+pub(crate) fn cut(simulation: &Simulation<'_>, cut: &Cut) -> String {
     let all = |own: &&Choice| own.count == own.of.len();
     let (whole, some): (Vec<&Choice>, Vec<&Choice>) = cut.choices.iter().partition(all);
     let words: Vec<String> = whole.iter().chain(&some).map(|own| choice(simulation, own)).collect();

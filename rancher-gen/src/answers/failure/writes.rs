@@ -27,7 +27,7 @@ pub(crate) fn explanation(writes: &Writes) -> String {
 }
 
 /// Returns the name, the verdict and the explanation for each cluster that the failures affect.
-pub fn rows(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 3]> {
+pub(crate) fn rows(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[String; 3]> {
     let rows = simulation.writes(outcome).into_iter().map(|writes| {
         [simulation.thing_name(writes.thing), verdict(writes.durability).to_owned(), explanation(&writes)]
     });

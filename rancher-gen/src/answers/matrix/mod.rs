@@ -10,8 +10,8 @@ use rancher_topology::reach::{Class, Matrix, Opening, ReachEndpoint};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-pub use services::{ByService, by_service};
-pub use summary::{Summary, service, summary};
+pub(crate) use services::{ByService, by_service};
+pub(crate) use summary::{Summary, service, summary};
 
 use super::names::{self, addresses_of};
 
@@ -20,7 +20,7 @@ use super::names::{self, addresses_of};
 #[schemars(title = "Matrix")]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub struct Printed {
+pub(crate) struct Printed {
     /// Groups of endpoints with the same inbound access, outbound access and listeners.
     classes: Vec<Alike>,
     /// The allowed traffic between classes. All other IPv4 traffic on the selected ports is blocked.
@@ -38,7 +38,7 @@ pub struct Printed {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub struct Restricted {
+pub(crate) struct Restricted {
     /// The name of the load balancer.
     load_balancer: String,
     /// The port of its listener.
@@ -53,14 +53,14 @@ pub struct Restricted {
 
 impl Restricted {
     /// Describes the rule: `sites:443 admin.example.com: only office`.
-    pub fn words(&self) -> String {
+    pub(crate) fn words(&self) -> String {
         let condition = [&self.hosts[..], &self.paths[..]].concat().join(" ");
         format!("{}:{} {condition}: only {}", self.load_balancer, self.port, self.clients.join(", "))
     }
 }
 
 /// Returns the rules with `clients`, in the order of the file.
-pub fn restricted(topology: &Topology) -> Vec<Restricted> {
+pub(crate) fn restricted(topology: &Topology) -> Vec<Restricted> {
     let mut all = Vec::new();
     for balancer in &topology.load_balancers {
         for listener in &balancer.listeners {
@@ -102,7 +102,7 @@ struct Listens {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub struct Open {
+pub(crate) struct Open {
     /// The index of the source class, from 0.
     pub from: usize,
     /// The index of the destination class. If it equals `from`, the traffic is between different members.
@@ -118,7 +118,7 @@ pub struct Open {
 #[derive(Serialize, JsonSchema, Clone, Copy)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Certainty {
+pub(crate) enum Certainty {
     Certainly,
     Possibly,
 }
@@ -131,7 +131,7 @@ impl Certainty {
         }
     }
 
-    pub const fn as_str(self) -> &'static str {
+    pub(crate) const fn as_str(self) -> &'static str {
         match self {
             Self::Certainly => "certainly",
             Self::Possibly => "possibly",
@@ -139,7 +139,12 @@ impl Certainty {
     }
 }
 
-pub fn json(topology: &Topology, matrix: &Matrix, openings: &[Opening], over_ipv6: Vec<String>) -> Printed {
+pub(crate) fn json(
+    topology: &Topology,
+    matrix: &Matrix,
+    openings: &[Opening],
+    over_ipv6: Vec<String>,
+) -> Printed {
     Printed {
         classes: matrix.classes().iter().map(|class| alike(topology, class)).collect(),
         openings: openings.iter().map(|opening| open(topology, opening)).collect(),
@@ -174,7 +179,7 @@ fn alike(topology: &Topology, class: &Class) -> Alike {
     }
 }
 
-pub fn open(topology: &Topology, opening: &Opening) -> Open {
+pub(crate) fn open(topology: &Topology, opening: &Opening) -> Open {
     let Opening { from, to, services, verdict, listening, .. } = opening;
     Open {
         from: *from,

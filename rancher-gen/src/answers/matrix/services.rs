@@ -11,7 +11,7 @@ use crate::answers::names;
 /// Open connections from some clients to one server.
 #[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct ByService {
+pub(crate) struct ByService {
     /// The names of services and endpoints, or `internet`.
     pub clients: Vec<String>,
     /// The name of a service or a database.
@@ -27,7 +27,7 @@ pub struct ByService {
 }
 
 /// Joins the clients that have the same connection to a server.
-pub fn by_service(topology: &Topology, connections: &[ServiceConnection]) -> Vec<ByService> {
+pub(crate) fn by_service(topology: &Topology, connections: &[ServiceConnection]) -> Vec<ByService> {
     let mut rows = Vec::new();
     for to_server in connections.chunk_by(|one, next| one.server == next.server) {
         let mut groups: indexmap::IndexMap<_, Vec<String>> = indexmap::IndexMap::new();

@@ -9,7 +9,7 @@ use crate::answers::names::names;
 
 /// The open connections, without those for addresses that add nothing.
 #[non_exhaustive]
-pub struct Summary {
+pub(crate) struct Summary {
     /// The client, the server, the ports and the listeners.
     pub rows: Vec<[String; 4]>,
     /// The explanation of the mark `(?)`, if a row has it.
@@ -17,7 +17,7 @@ pub struct Summary {
     pub is_complete: bool,
 }
 
-pub fn summary(topology: &Topology, matrix: &Matrix, openings: &[Opening]) -> Summary {
+pub(crate) fn summary(topology: &Topology, matrix: &Matrix, openings: &[Opening]) -> Summary {
     let classes = matrix.classes();
     let labels: Vec<String> = classes.iter().map(|class| label(topology, &class.members)).collect();
     let internet = classes.iter().position(|class| is_most_of_internet(&class.members[0]));
@@ -92,7 +92,7 @@ fn label(topology: &Topology, members: &[ReachEndpoint]) -> String {
 }
 
 /// Names the listeners behind the ports of `opening`.
-pub fn service(topology: &Topology, server: &ReachEndpoint, opening: &Opening) -> String {
+pub(crate) fn service(topology: &Topology, server: &ReachEndpoint, opening: &Opening) -> String {
     let Some(owners) = &opening.listening else { return "-".to_owned() };
     if owners.is_empty() {
         return "(no listener)".to_owned();

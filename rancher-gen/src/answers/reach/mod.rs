@@ -23,7 +23,7 @@ use crate::report::place::Position;
 #[derive(Serialize, JsonSchema)]
 #[schemars(title = "Reach")]
 #[non_exhaustive]
-pub struct Reached {
+pub(crate) struct Reached {
     /// The FROM argument.
     pub from: String,
     /// The TO argument.
@@ -49,7 +49,7 @@ pub struct Reached {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Said {
+pub(crate) enum Said {
     /// The connection is allowed.
     Admitted,
     /// The answer is unknown before deployment.
@@ -61,7 +61,7 @@ pub enum Said {
 /// Client and server pairs with the same answer.
 #[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct Group {
+pub(crate) struct Group {
     /// The endpoints that open connections.
     pub clients: Vec<String>,
     /// The endpoints that accept connections. Every client is paired with every server.
@@ -91,7 +91,7 @@ pub struct Group {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Which {
+pub(crate) enum Which {
     /// All pairs.
     All,
     /// Pairs on the same node.
@@ -103,7 +103,7 @@ pub enum Which {
 /// A path from a client to a server.
 #[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct OneWay {
+pub(crate) struct OneWay {
     /// `loopback`, `tunnels`, `tunnel-entry`, `overlay`, `published`, `direct`, `bridge`, `routed`, `balanced`.
     pub via: &'static str,
     /// The mesh, overlay or load balancer on the path.
@@ -129,7 +129,7 @@ pub struct OneWay {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub struct Packet {
+pub(crate) struct Packet {
     /// The step that starts this hop: `opens`, `masquerade`, `gateway`, `published port`, `tunnel out`, `tunnel in`,
     /// `load balancer`, `handed on`, `NAT gateway` or `overlay`.
     pub kind: &'static str,
@@ -168,7 +168,7 @@ pub struct Packet {
 /// A rule that allows a hop.
 #[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct By {
+pub(crate) struct By {
     /// A description of the rule.
     pub rule: String,
     /// The rule's position in the file. Absent if the rule is derived from the declared flows.
@@ -179,7 +179,7 @@ pub struct By {
 /// A suggested addition to the topology file.
 #[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct ToWrite {
+pub(crate) struct ToWrite {
     /// The section to add the line to.
     pub to: String,
     /// The line to add.
@@ -200,7 +200,7 @@ impl Said {
         }
     }
 
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Admitted => "yes",
             Self::Possible => "unknown",
@@ -211,7 +211,7 @@ impl Said {
 
 impl Packet {
     /// Returns the rules, doubts and obstacles of the hop, and its listener. `before_line` precedes each line number.
-    pub fn remarks(&self, before_line: &str) -> Vec<String> {
+    pub(crate) fn remarks(&self, before_line: &str) -> Vec<String> {
         let rules = self.admitted_by.iter().map(|by| match by.place {
             Some(place) => format!("{} ({before_line}{})", by.rule, place.line),
             None => format!("{} (derived from the declared flows)", by.rule),
@@ -227,7 +227,7 @@ impl Packet {
 }
 
 /// Reads the value of `--port`.
-pub fn port(word: &str) -> Result<Ports, InvalidQuestion> {
+pub(crate) fn port(word: &str) -> Result<Ports, InvalidQuestion> {
     Ports::or_protocol(word).map_err(|error| {
         let help = "write it as `2181/tcp` or `80-81/tcp`, or a protocol as `vrrp` or `115/ip`";
         InvalidQuestion::new(format!("--port: {error}"), help)
@@ -237,7 +237,7 @@ pub fn port(word: &str) -> Result<Ports, InvalidQuestion> {
 /// The parts of each [`Group`] that the caller prints.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Detail {
+pub(crate) enum Detail {
     Everything,
     /// Only the first of `ways`, and neither `clients` nor `servers`.
     BestPath,
@@ -259,7 +259,7 @@ fn front_remark(front: Option<&rancher_topology::scalar::Name>, client: &str) ->
 }
 
 /// Answers whether the endpoints named `from` can connect to those named `to`, or to the site with that domain.
-pub fn ask(
+pub(crate) fn ask(
     analysis: &Analysis<'_>,
     from: &str,
     to: &str,

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_gen::output::terraform::{address_of, target_group_address};
-use rancher_gen::quote::sh;
+use crate::output::terraform::{address_of, target_group_address};
+use crate::quote::sh;
 use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, Resource, ResourceChange, ResourceChanges, Setting,

@@ -1,7 +1,7 @@
 //! The effects that the model already has in words: data disks, domains, and resources that others own.
 
+use crate::output::terraform::described_address;
 use indexmap::IndexMap;
-use rancher_gen::output::terraform::described_address;
 use rancher_topology::change::resources::{DescribedChange, Effect};
 
 use super::{AffectedResource, limited, paragraph, words};

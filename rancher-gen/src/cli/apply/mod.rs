@@ -9,9 +9,9 @@ mod words;
 
 use std::fmt::Write as _;
 
+use crate::output::terraform::address_of;
+use crate::report::wrapped;
 use indexmap::{IndexMap, IndexSet};
-use rancher_gen::output::terraform::address_of;
-use rancher_gen::report::wrapped;
 use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, FormerNames, MissingRename, Resource, ResourceChange, ResourceChanges,

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::output::{self, Selection};
-use rancher_gen::template::Templates;
+use crate::output::{self, Selection};
+use crate::template::Templates;
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
 use schemars::JsonSchema;

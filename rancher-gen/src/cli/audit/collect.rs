@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rancher_gen::report::Source;
+use crate::report::Source;
 use rancher_topology::Topology;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
@@ -73,12 +73,7 @@ pub(in crate::cli) fn collect(
         answers.push(containers::audit(topology, node, source)?);
     }
     if let Some(source) = parts.get("systemctl show") {
-        answers.push(units::audit(
-            topology,
-            node,
-            &source.name,
-            &rancher_gen::read::systemctl::read(&source.text),
-        ));
+        answers.push(units::audit(topology, node, &source.name, &crate::read::systemctl::read(&source.text)));
     }
     Ok(answers)
 }

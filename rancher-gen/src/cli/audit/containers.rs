@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::read::docker;
-use rancher_gen::report::Source;
+use crate::exit::Exit;
+use crate::read::docker;
+use crate::report::Source;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, ContainerDifference, LiveNetwork, Published};
 use rancher_topology::topology::NodeId;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::read::{Note, ip_address, ipset, iptables};
-use rancher_gen::report::Source;
+use crate::exit::Exit;
+use crate::read::{Note, ip_address, ipset, iptables};
+use crate::report::Source;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, Addresses, HostAudit, HostDifference, NeededBy};
 use rancher_topology::flow::FlowGraph;

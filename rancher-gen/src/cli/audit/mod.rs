@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::topology::NodeId;
 use rancher_topology::{Topology, diagnostic};
 use schemars::{JsonSchema, Schema};
@@ -112,7 +112,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         let is_docker = text.strip_prefix('[').is_some_and(|rest| !rest.starts_with(char::is_alphabetic))
             || text.starts_with("CONTAINER ID")
             || text.lines().next().is_some_and(|line| line.contains("\"Names\""));
-        let units = rancher_gen::read::systemctl::read(text);
+        let units = crate::read::systemctl::read(text);
         answers.push(if !units.is_empty() {
             units::audit(&topology, node(args, &topology)?, &source.name, &units)
         } else if is_docker {

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::output::terraform::described_address;
-use rancher_gen::read::terraform;
-use rancher_gen::report::Source;
+use crate::exit::Exit;
+use crate::output::terraform::described_address;
+use crate::read::terraform;
+use crate::report::Source;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, ResourceDifference};
 use rancher_topology::document::Provider;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, LiveUnit, UnitDifference};
 use rancher_topology::topology::NodeId;

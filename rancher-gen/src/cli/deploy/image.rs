@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::exit::Exit;
 use indexmap::IndexMap;
-use rancher_gen::exit::Exit;
 use rancher_topology::fix::Editor;
 use rancher_topology::foreign::{self, Kind};
 use rancher_topology::{Applicability, Edit, Fix, Span, document};

@@ -1,8 +1,8 @@
 //! The lines at the bottom of a terminal: one for each node that works, or for the build.
 
+use crate::deploy::Activity;
 use console::{Term, truncate_str};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use rancher_gen::deploy::Activity;
 
 use super::terminal;
 

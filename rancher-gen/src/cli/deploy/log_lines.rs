@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rancher_gen::deploy::Activity;
+use crate::deploy::Activity;
 
 /// The longest silence in a log. CI systems can end a job that prints nothing for ten minutes.
 const LONGEST_SILENCE: Duration = Duration::from_secs(300);

@@ -1,7 +1,7 @@
 //! `rancher-gen reboot`, `restart`, `promote` and `uninstall`.
 
-use rancher_gen::deploy::{End, Maintenance, Promotion, Reboot, Report, Version};
-use rancher_gen::exit::Exit;
+use crate::deploy::{End, Maintenance, Promotion, Reboot, Report, Version};
+use crate::exit::Exit;
 
 use super::printer::{Kind, error, summary};
 use super::{CommonArgs, Run, terminal};

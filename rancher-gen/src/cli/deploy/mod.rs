@@ -10,9 +10,9 @@ mod terminal;
 
 use std::path::{Path, PathBuf};
 
-use rancher_gen::deploy::{self, Options, Secrets, Version};
-use rancher_gen::exit::Exit;
-use rancher_gen::report::{Source, human_report, human_summary};
+use crate::deploy::{self, Options, Secrets, Version};
+use crate::exit::Exit;
+use crate::report::{Source, human_report, human_summary};
 use rancher_topology::document::Deploy;
 use rancher_topology::lint::Report;
 use rancher_topology::{Severity, Topology};

@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::deploy::{Options, Refusal, Source};
+use crate::template::Templates;
 use clap::builder::{PossibleValue, PossibleValuesParser};
-use rancher_gen::deploy::{Options, Refusal, Source};
-use rancher_gen::template::Templates;
 
 use super::image;
 use crate::cli::connection::ConnectionArgs;

@@ -4,8 +4,8 @@ use std::io::IsTerminal as _;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use rancher_gen::deploy::{Activity, Certificate, Cluster, End, Event, Plan, Report, State};
-use rancher_gen::exit::Exit;
+use crate::deploy::{Activity, Certificate, Cluster, End, Event, Plan, Report, State};
+use crate::exit::Exit;
 use rancher_topology::Topology;
 
 use super::live_lines::LiveLines;

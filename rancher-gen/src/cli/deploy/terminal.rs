@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, IsTerminal as _};
 use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 
 use crate::cli::remote::locked;
 use crate::cli::{Failure, tell};

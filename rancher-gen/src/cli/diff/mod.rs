@@ -5,8 +5,8 @@ mod topologies;
 
 use std::path::PathBuf;
 
-pub(super) use rancher_gen::answers::data;
-use rancher_gen::exit::Exit;
+pub(super) use crate::answers::data;
+use crate::exit::Exit;
 
 use super::Failure;
 use super::input::Input;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::report::wrapped;
+use crate::report::wrapped;
 
 /// The width at which [`text`] wraps: 80 columns minus the hanging indent.
 const WIDTH: usize = 74;

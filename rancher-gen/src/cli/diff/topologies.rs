@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::output::compose::{Recreated, outdated, recreated};
-use rancher_gen::output::install::restarted;
-use rancher_gen::tree::Tree;
+use crate::exit::Exit;
+use crate::output::compose::{Recreated, outdated, recreated};
+use crate::output::install::restarted;
+use crate::tree::Tree;
 use rancher_topology::change::Changes;
 use rancher_topology::change::named::{NamedChanges, few};
 use schemars::{JsonSchema, Schema};

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use crate::exit::Exit;
+use crate::quote;
 use minijinja::syntax::SyntaxConfig;
-use rancher_gen::exit::Exit;
-use rancher_gen::quote;
 
 use super::dockerfile::Stage;
 use crate::cli::{Failure, input};
-use rancher_gen::template::built_in_file;
+use crate::template::built_in_file;
 
 const TEMPLATE: &str = "init/application.yaml";
 

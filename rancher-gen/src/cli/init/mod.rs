@@ -8,9 +8,9 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use super::Failure;
-use rancher_gen::exit::Exit;
-use rancher_gen::import::servers_and_warnings;
-use rancher_gen::template::built_in_file;
+use crate::exit::Exit;
+use crate::import::servers_and_warnings;
+use crate::template::built_in_file;
 
 /// The topology to start from.
 const STARTER: &str = "init/topology.yaml";

@@ -5,7 +5,7 @@ mod health_checks;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Stdio;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::scalar::Duration;
 

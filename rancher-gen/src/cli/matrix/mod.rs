@@ -5,7 +5,7 @@ mod topology;
 
 use std::path::PathBuf;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::scalar::Ports;
 
 use super::Failure;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::answers::matrix::{ByService, Certainty};
+use crate::answers::matrix::{ByService, Certainty};
 use rancher_topology::Topology;
 use rancher_topology::document::ContainerFirewall;
 

@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::answers::matrix::{self, Printed, Summary};
-use rancher_gen::answers::names::{all_names, names};
-use rancher_gen::exit::Exit;
-use rancher_gen::report::wrapped;
+use crate::answers::matrix::{self, Printed, Summary};
+use crate::answers::names::{all_names, names};
+use crate::exit::Exit;
+use crate::report::wrapped;
 use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::{SecurityPolicy, Verdict};

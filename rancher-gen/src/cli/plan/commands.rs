@@ -3,10 +3,10 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use crate::deploy::{Consent, Obstacle, Refusal};
+use crate::output::ssh;
+use crate::quote::sh;
 use indexmap::IndexSet;
-use rancher_gen::deploy::{Consent, Obstacle, Refusal};
-use rancher_gen::output::ssh;
-use rancher_gen::quote::sh;
 use rancher_topology::change;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::document::Deploy;
@@ -229,7 +229,7 @@ pub(super) fn update(planned: &Planned<'_>, tool: Tool) -> String {
     let has_bucket = *planned.new.deploy == Deploy::SystemsManager;
     let is_new =
         planned.new.services.iter().flat_map(Service::secrets).any(|name| planned.secrets.contains_key(name))
-            || planned.secrets.keys().any(|name| name.as_str() == rancher_gen::rollout::WITHHELD_SECRET);
+            || planned.secrets.keys().any(|name| name.as_str() == crate::rollout::WITHHELD_SECRET);
     if let Tool::Deploy { is_complete } = tool {
         let mut command = format!(
             "rancher-gen deploy {}{}",

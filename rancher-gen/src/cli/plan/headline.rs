@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::deploy::Consent;
+use crate::deploy::Consent;
 use rancher_topology::change::{DataRisk, MismatchKind};
 use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::{Interruption, Reason};

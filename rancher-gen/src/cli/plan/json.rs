@@ -1,8 +1,8 @@
 //! The JSON output of `plan`.
 
-use rancher_gen::answers::interruptions::reason;
-use rancher_gen::deploy::{Obstacle, Task};
-use rancher_gen::exit::Exit;
+use crate::answers::interruptions::reason;
+use crate::deploy::{Obstacle, Task};
+use crate::exit::Exit;
 use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::failure::Simulation;
 use rancher_topology::rollout::{self, Action, Fate, Reason};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use rancher_gen::deploy::{Consent, Obstacle, Refusal};
-use rancher_gen::report::wrapped;
+use crate::deploy::{Consent, Obstacle, Refusal};
+use crate::report::wrapped;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::change::{DataChange, DataRisk};
 use rancher_topology::collections::CollectBTree as _;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_gen::answers::reach::{Group, OneWay, Reached, Said};
+use crate::answers::reach::{Group, OneWay, Reached, Said};
 
 use crate::cli::table::{narrow_table, paragraph};
 

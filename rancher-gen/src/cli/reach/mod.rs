@@ -4,9 +4,9 @@ mod human;
 
 use std::path::PathBuf;
 
-use rancher_gen::answers::Analysis;
-use rancher_gen::answers::reach::{self, Reached, Said};
-use rancher_gen::exit::Exit;
+use crate::answers::Analysis;
+use crate::answers::reach::{self, Reached, Said};
+use crate::exit::Exit;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::policy::SecurityPolicy;
 

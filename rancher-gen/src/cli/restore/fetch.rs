@@ -4,8 +4,8 @@ use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
 use std::process::Stdio;
 
-use rancher_gen::deploy::{Backup, Cluster, Refusal, Secrets, Version};
-use rancher_gen::exit::Exit;
+use crate::deploy::{Backup, Cluster, Refusal, Secrets, Version};
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::BackupMethod;
 
@@ -46,7 +46,7 @@ pub(super) fn run(args: &Args, path: &Path) -> Result<Exit, Failure> {
 }
 
 fn host_with_dumps(topology: &Topology, service: &str, skip: &[String]) -> Result<Host, Failure> {
-    let id = rancher_gen::find::service(topology, service)?;
+    let id = crate::find::service(topology, service)?;
     if topology.backup_of(id).is_some_and(|backup| matches!(backup.method, BackupMethod::Copy(_))) {
         return Err(Failure::said(
             Exit::Usage,

@@ -5,8 +5,8 @@ mod plain;
 
 use std::path::PathBuf;
 
-use rancher_gen::deploy::{DatabaseCopy, Maintenance, PointInTime, Source};
-use rancher_gen::exit::Exit;
+use crate::deploy::{DatabaseCopy, Maintenance, PointInTime, Source};
+use crate::exit::Exit;
 
 use super::Failure;
 use super::deploy::{CommonArgs, maintenance, operate_with};

@@ -1,7 +1,7 @@
 //! `rancher-gen rules`.
 
-use rancher_gen::exit::Exit;
-use rancher_gen::read::host::COLLECT;
+use crate::exit::Exit;
+use crate::read::host::COLLECT;
 
 use super::open;
 use crate::cli::Failure;

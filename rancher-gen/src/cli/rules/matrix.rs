@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::netfilter::{Filter, Matrix, Verdict, openings};
 use rancher_topology::packet::Family;
 use rancher_topology::scalar::Ports;

@@ -9,8 +9,8 @@ pub(super) mod packets;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use crate::read::{self, Note};
 use clap::ValueEnum;
-use rancher_gen::read::{self, Note};
 use rancher_topology::Diagnostic;
 use rancher_topology::netfilter::{Hook, HostFacts, Rule, RuleSet};
 use rancher_topology::packet::Family;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::read;
+use crate::exit::Exit;
+use crate::read;
 use rancher_topology::netfilter::{Filter, Verdict};
 
 use super::{ChainName, Host};

@@ -4,8 +4,8 @@ use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rancher_gen::deploy::Cluster;
-use rancher_gen::output::map::Live;
+use crate::deploy::Cluster;
+use crate::output::map::Live;
 use rancher_topology::Topology;
 use rancher_topology::document::Deploy;
 

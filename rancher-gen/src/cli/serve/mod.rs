@@ -11,10 +11,10 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::output::map::{Live, Page, Served};
-use rancher_gen::report;
-use rancher_gen::template::Templates;
+use crate::exit::Exit;
+use crate::output::map::{Live, Page, Served};
+use crate::report;
+use crate::template::Templates;
 use rancher_topology::lint::Report;
 
 use super::Failure;
@@ -82,11 +82,13 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         ));
     };
     let (sender, events) = channel();
-    let mut served = Served::default();
-    served.file = quoted(&file.to_string_lossy());
-    // An open page must also notice a server that was started again.
-    served.version = u64::from(std::process::id()) << 20;
-    served.live = args.live.then(Live::default);
+    let served = Served {
+        file: quoted(&file.to_string_lossy()),
+        // An open page must also notice a server that was started again.
+        version: u64::from(std::process::id()) << 20,
+        live: args.live.then(Live::default),
+        ..Served::default()
+    };
     let mut server = Server { args, events, served, watch: Watch::new(file) };
     let report = server.load()?;
     let current = Mutex::new(report.topology.clone().filter(|_| args.live).map(Arc::new));

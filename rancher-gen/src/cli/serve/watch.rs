@@ -21,7 +21,7 @@ pub(super) struct Watch {
 
 /// A folder has the newest time and the total size of its entries.
 fn stamp(path: &Path) -> Stamp {
-    let paths = rancher_gen::tree::packed_paths(path).chain([path.to_owned()]);
+    let paths = crate::tree::packed_paths(path).chain([path.to_owned()]);
     let entries = paths.filter_map(|path| path.metadata().ok());
     let stamps = entries.map(|metadata| (metadata.modified().ok(), metadata.len()));
     stamps.reduce(|(newest, total), (time, size)| (newest.max(time), total + size))

@@ -3,10 +3,10 @@
 mod outcome;
 mod smallest;
 
-use rancher_gen::answers::failure::verdict::Availability;
-pub(super) use rancher_gen::answers::failure::words;
-use rancher_gen::answers::failure::{self, Question};
-use rancher_gen::exit::Exit;
+use crate::answers::failure::verdict::Availability;
+pub(super) use crate::answers::failure::words;
+use crate::answers::failure::{self, Question};
+use crate::exit::Exit;
 use rancher_topology::Severity;
 use rancher_topology::failure::Simulation;
 

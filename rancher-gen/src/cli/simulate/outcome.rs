@@ -1,8 +1,8 @@
 //! The text output of `simulate --fail`.
 
-use rancher_gen::answers::failure::outcome::{self, Members, failovers, lost, members, notes};
-use rancher_gen::answers::failure::{partition, verdict, writes};
-use rancher_gen::answers::flows::{Row, row};
+use crate::answers::failure::outcome::{self, Members, failovers, lost, members, notes};
+use crate::answers::failure::{partition, verdict, writes};
+use crate::answers::flows::{Row, row};
 use rancher_topology::Topology;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Outcome, Simulation, Thing};

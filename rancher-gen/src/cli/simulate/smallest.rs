@@ -1,6 +1,6 @@
 //! The text output of `simulate` without `--fail`.
 
-use rancher_gen::answers::failure::smallest;
+use crate::answers::failure::smallest;
 use rancher_topology::failure::{Search, Simulation};
 
 use crate::cli::table::{narrow_table, note};

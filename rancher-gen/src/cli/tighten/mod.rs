@@ -4,10 +4,10 @@ mod printed;
 
 use std::fmt::Write as _;
 
+use crate::exit::Exit;
+use crate::report::Source;
+use crate::report::place::Lines;
 use clap::ValueEnum;
-use rancher_gen::exit::Exit;
-use rancher_gen::report::Source;
-use rancher_gen::report::place::Lines;
 use rancher_topology::document;
 use rancher_topology::policy::Endpoints;
 use rancher_topology::shown::resolved;

@@ -1,7 +1,7 @@
 //! The JSON output of `tighten`.
 
-use rancher_gen::report::Source;
-use rancher_gen::report::place::Lines;
+use crate::report::Source;
+use crate::report::place::Lines;
 use rancher_topology::policy::Endpoints;
 use rancher_topology::tighten::{Admitted, Kept, RulePackets, RuleWords, Tightened, Widened};
 use schemars::{JsonSchema, Schema};

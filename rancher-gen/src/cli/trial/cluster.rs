@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
 
-use rancher_gen::deploy::{Options, Secrets, Source};
-use rancher_gen::exit::Exit;
-use rancher_gen::template::built_in_file;
-use rancher_gen::tree::digest;
+use crate::deploy::{Options, Secrets, Source};
+use crate::exit::Exit;
+use crate::template::built_in_file;
+use crate::tree::digest;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Node, NodeId};
 

@@ -4,7 +4,7 @@
 
 use std::net::Ipv4Addr;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 
 use super::{INTERNET_SCRIPT, NODE_SCRIPT, Trial, docker};
 use crate::cli::Failure;

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use serde::Deserialize;
 
 use crate::cli::Failure;

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use super::containers::Container;
 use super::{Trial, docker};
 use crate::cli::Failure;
-use rancher_gen::template::built_in_file;
+use crate::template::built_in_file;
 
 const LINKS_SCRIPT: &str = "trial/links";
 

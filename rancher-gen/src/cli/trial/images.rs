@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::process::Stdio;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::template::built_in_file;
-use rancher_gen::tree::digest;
+use crate::exit::Exit;
+use crate::template::built_in_file;
+use crate::tree::digest;
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
 use rancher_topology::topology::{LoadBalancer, NodeId, TrafficTarget};

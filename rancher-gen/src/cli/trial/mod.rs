@@ -21,8 +21,8 @@ mod sites;
 
 use std::path::PathBuf;
 
-use rancher_gen::exit::Exit;
-use rancher_gen::find;
+use crate::exit::Exit;
+use crate::find;
 use rancher_topology::Topology;
 
 use super::deploy::{self, CommonArgs};
@@ -139,8 +139,7 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
 
     trial.owe_directions(false)?;
     // The nodes lack the volumes of the projects in `takes-over`, which are on the real servers.
-    let start_empty =
-        |options: &mut rancher_gen::deploy::Options| options.accept.push("take-over-data".to_owned());
+    let start_empty = |options: &mut crate::deploy::Options| options.accept.push("take-over-data".to_owned());
     let result = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, start_empty);
     if !matches!(result, Ok(Exit::Done)) {
         // The failure matters more than this note.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rancher_gen::deploy::{End, Report};
+use crate::deploy::{End, Report};
 use rancher_topology::Topology;
 
 use super::{Trial, client_settings, docker};

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::Path;
 
-use rancher_gen::deploy::Secrets;
-use rancher_gen::exit::Exit;
+use crate::deploy::Secrets;
+use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::Backups;
 

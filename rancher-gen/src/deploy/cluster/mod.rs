@@ -201,8 +201,7 @@ impl<'t> Cluster<'t> {
     }
 
     /// Fails if Terraform has to apply the version first.
-    #[doc(hidden)]
-    pub fn check_applied(&self, version: &Version, options: &Options) -> Result<(), Error> {
+    pub(crate) fn check_applied(&self, version: &Version, options: &Options) -> Result<(), Error> {
         match self.systems_manager().and_then(|manager| aws::unapplied(manager, version, &options.skip)) {
             Some(reason) => Err(Error::said(Exit::No, format!("{reason}, and no node was changed"))
                 .with_kind(ErrorKind::NotApplied)),
@@ -210,21 +209,18 @@ impl<'t> Cluster<'t> {
         }
     }
 
-    #[doc(hidden)]
-    pub fn open_firewalls(&self, version: &Version, options: &Options) -> Result<usize, Error> {
+    pub(crate) fn open_firewalls(&self, version: &Version, options: &Options) -> Result<usize, Error> {
         let Some(connection) = self.connection() else { return Ok(0) };
         open_firewalls::open(connection, version, options, &|text| self.progress.notice(text))
     }
 
     /// Returns the seconds after which the locks of an interrupted deployment expire.
-    #[doc(hidden)]
-    pub fn lease(&self) -> u64 {
+    pub(crate) fn lease(&self) -> u64 {
         self.connection().map_or(0, Connection::lease)
     }
 
     /// Returns `None` for simulated nodes.
-    #[doc(hidden)]
-    pub fn connection(&self) -> Option<&dyn Connection> {
+    pub(crate) fn connection(&self) -> Option<&dyn Connection> {
         match &self.transport {
             Transport::Real { connection, .. } => Some(connection.as_ref()),
             Transport::Simulated(_) => None,

@@ -55,8 +55,11 @@ impl Cluster<'_> {
 
     /// Returns all nodes of a job, or only the named one. There is at least one.
     /// It needs no connection, so the command finds a wrong name before it calls Terraform.
-    #[doc(hidden)]
-    pub fn nodes_of_job(topology: &Topology, job: &str, node: Option<&str>) -> Result<Vec<NodeId>, Error> {
+    pub(crate) fn nodes_of_job(
+        topology: &Topology,
+        job: &str,
+        node: Option<&str>,
+    ) -> Result<Vec<NodeId>, Error> {
         let service = find::service(topology, job)?;
         if topology[service].is_in_pods() {
             return Err(Error::said(Exit::Usage, format!("{job} runs in pods of Kubernetes"))
@@ -83,8 +86,7 @@ impl Cluster<'_> {
 
     /// Prepares a new container of an installed container or job, and announces its image.
     /// Returns the path of a script on the node, which takes `terminal` or `pipe`, and a command.
-    #[doc(hidden)]
-    pub fn prepare_one_off(&self, host: &Host, name: &str) -> Result<String, Error> {
+    pub(crate) fn prepare_one_off(&self, host: &Host, name: &str) -> Result<String, Error> {
         let node = &host.name;
         let request = PrepareOneOff { bundle: Bundle::bare(host), name: name.to_owned() };
         let prepared = self
@@ -100,8 +102,7 @@ impl Cluster<'_> {
 
     /// Lets one reporter after another send a test message. `show` gets the lines of each one at once.
     /// Returns true if all have succeeded.
-    #[doc(hidden)]
-    pub fn test_alerts(
+    pub(crate) fn test_alerts(
         &self,
         reporters: &[NodeId],
         show: impl Fn(&str) -> Result<(), Error>,
@@ -111,15 +112,13 @@ impl Cluster<'_> {
     }
 
     /// Takes a snapshot of etcd. Returns the lines of the server, which have the name of the snapshot.
-    #[doc(hidden)]
-    pub fn take_snapshot(&self) -> Result<String, Error> {
+    pub(crate) fn take_snapshot(&self) -> Result<String, Error> {
         let ServerReply { server, reply } = self.ask_a_server(|bundle| TakeSnapshot { bundle })?;
         Ok(lines_of(&server, reply.notes.iter().map(String::as_str)))
     }
 
     /// Returns the administrator's kubeconfig.
-    #[doc(hidden)]
-    pub fn kubeconfig(&self) -> Result<String, Error> {
+    pub(crate) fn kubeconfig(&self) -> Result<String, Error> {
         Ok(self.ask_a_server(|bundle| ReadKubeconfig { bundle })?.reply.output)
     }
 

@@ -16,8 +16,9 @@ use serde::{Deserialize, Serialize};
 use crate::environment::load_earlier;
 
 pub(super) use terms::{Handover, Terms};
+pub use version::Version;
 pub(super) use version::{Build, DIRTY, Record, is_too_large_to_keep, short};
-pub use version::{Version, build_name, split_image};
+pub(crate) use version::{build_name, split_image};
 
 /// The number of healthy versions that stay, with their images: the present one and five earlier ones.
 const MOST_VERSIONS: usize = 6;
@@ -158,9 +159,8 @@ impl Deployment {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
-    pub fn short_commit(&self) -> Option<String> {
+    pub(crate) fn short_commit(&self) -> Option<String> {
         let commit = self.commit.as_deref()?;
         Some(short(commit).to_owned() + commit.find('-').map_or("", |at| &commit[at..]))
     }

@@ -92,9 +92,8 @@ impl Version {
     }
 
     /// Wraps files that are rendered already. It serves only for a plan without the nodes.
-    #[doc(hidden)]
     #[must_use]
-    pub fn rendered(topology: Topology, tree: Tree) -> Self {
+    pub(crate) fn rendered(topology: Topology, tree: Tree) -> Self {
         Self { topology, tree, record: Record::default(), templates: Arc::new(Templates::embedded()) }
     }
 
@@ -261,7 +260,7 @@ pub(in crate::deploy) fn short(id: &str) -> &str {
 
 /// Names a build from source for people. A commit with further changes does not tell two builds apart.
 #[must_use]
-pub fn build_name(id: &str, commit: Option<&str>) -> String {
+pub(crate) fn build_name(id: &str, commit: Option<&str>) -> String {
     let Some(commit) = commit else { return format!("build {}", short(id)) };
     match commit.strip_suffix(DIRTY) {
         Some(base) => format!("commit {}{DIRTY}, build {}", short(base), short(id)),
@@ -271,7 +270,7 @@ pub fn build_name(id: &str, commit: Option<&str>) -> String {
 
 /// Splits an image into its repository and its version. A digest is shortened.
 #[must_use]
-pub fn split_image(image: &str) -> (&str, &str) {
+pub(crate) fn split_image(image: &str) -> (&str, &str) {
     let start = image.rfind('/').map_or(0, |slash| slash + 1);
     let Some(at) = image[start..].find([':', '@']).map(|at| start + at) else { return (image, "latest") };
     let end = image.find("@sha256:").map_or(image.len(), |digest| digest + "@sha256:".len() + 12);

@@ -78,9 +78,8 @@ impl Certificate {
     }
 
     /// Returns a table of the states, and one of the DNS records that domains wait for.
-    #[doc(hidden)]
     #[must_use]
-    pub fn tables(certificates: &[Self]) -> String {
+    pub(crate) fn tables(certificates: &[Self]) -> String {
         let mut rows: Vec<_> = certificates
             .iter()
             .map(|certificate| {

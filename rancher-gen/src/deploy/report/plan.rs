@@ -37,17 +37,14 @@ pub struct Plan {
     /// The deployment before this one.
     pub last_deployment: Option<Deployment>,
     /// The steps as the model has checked them, from the first earlier topology.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub outline: Option<rollout::Plan>,
+    pub(crate) outline: Option<rollout::Plan>,
     /// The number for `rollback --to`, if the cluster is rolled back. `deploy` would undo that rollback.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub last_rollback: Option<u64>,
+    pub(crate) last_rollback: Option<u64>,
     /// True if a service gets backups again after a reset to a snapshot. That needs no step.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub resumes_backups: bool,
+    pub(crate) resumes_backups: bool,
     #[serde(skip)]
     pub(in crate::deploy) changes_nodes: bool,
 }
@@ -105,9 +102,8 @@ impl Plan {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
-    pub fn interruptions_table(&self) -> String {
+    pub(crate) fn interruptions_table(&self) -> String {
         let mut names: IndexMap<_, Vec<&str>> = IndexMap::new();
         for interruption in &self.interruptions {
             names.entry((&interruption.steps, &interruption.reason)).or_default().push(&interruption.name);
@@ -120,9 +116,8 @@ impl Plan {
     }
 
     /// Returns the steps, with the notes and the warnings below them.
-    #[doc(hidden)]
     #[must_use]
-    pub fn steps_table(&self) -> String {
+    pub(crate) fn steps_table(&self) -> String {
         let rows = self.step_rows();
         let mut remarks: String = self.notes.iter().map(|note| paragraph("note: ", note)).collect();
         remarks.extend(self.warnings.iter().map(|warning| paragraph("warning: ", warning)));

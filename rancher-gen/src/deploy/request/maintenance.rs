@@ -87,8 +87,7 @@ pub struct Reboot {
 
 impl Maintenance {
     /// Checks that it names nodes and services of a topology.
-    #[doc(hidden)]
-    pub fn check(&self, topology: &Topology) -> Result<(), Error> {
+    pub(crate) fn check(&self, topology: &Topology) -> Result<(), Error> {
         match self {
             Self::Reboot(reboot) => reboot.nodes.iter().try_for_each(|name| node(name, topology).map(drop)),
             Self::Restart(name) if topology[service(topology, name)?].is_job() => {

@@ -62,12 +62,10 @@ pub struct Options {
     /// A file for the answers of the nodes, from which [`replay`](crate::deploy::replay) makes the plan again.
     pub save_survey: Option<PathBuf>,
     /// `--force`.
-    #[doc(hidden)]
-    pub force: bool,
+    pub(crate) force: bool,
     /// The values of `--secrets`, for the advice after an interruption.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub secrets_files: Vec<PathBuf>,
+    pub(crate) secrets_files: Vec<PathBuf>,
 }
 
 /// A task that a deployment does on Kubernetes, in addition to the changes of the file.
@@ -130,8 +128,7 @@ impl Options {
     }
 
     /// Checks that the options name services and nodes of a topology.
-    #[doc(hidden)]
-    pub fn check(&self, topology: &Topology) -> Result<(), Error> {
+    pub(crate) fn check(&self, topology: &Topology) -> Result<(), Error> {
         for name in self.moves.iter().chain(&self.leave).chain(&self.pull) {
             service(topology, name)?;
         }

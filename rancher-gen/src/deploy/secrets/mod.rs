@@ -96,8 +96,7 @@ impl Secrets {
     }
 
     /// Fails if a build could copy an unencrypted file into its image. The contexts start in `folder`.
-    #[doc(hidden)]
-    pub fn check_builds(&self, topology: &Topology, folder: &Path) -> Result<(), Error> {
+    pub(crate) fn check_builds(&self, topology: &Topology, folder: &Path) -> Result<(), Error> {
         for service in &topology.services {
             let Some(spec) = &service.build else { continue };
             let found =
@@ -113,8 +112,7 @@ impl Secrets {
     }
 
     /// Keeps all values from the nodes. Returns the names that only nodes would use, which therefore have no effect.
-    #[doc(hidden)]
-    pub fn limit_to_builds(&mut self, topology: &Topology) -> Vec<String> {
+    pub(crate) fn limit_to_builds(&mut self, topology: &Topology) -> Vec<String> {
         self.is_for_builds = true;
         let (of_nodes, of_builds) = (used_by_nodes(topology), used_by_builds(topology));
         of_nodes.difference(&of_builds).filter(|name| self.values.contains_key(*name)).cloned().collect()
@@ -150,16 +148,14 @@ impl Secrets {
         &self.other_storage
     }
 
-    #[doc(hidden)]
     #[must_use]
-    pub fn value(&self, name: &str) -> Option<&str> {
+    pub(crate) fn value(&self, name: &str) -> Option<&str> {
         self.values.get(name).map(String::as_str)
     }
 
     /// Returns the names that a node or a build needs.
-    #[doc(hidden)]
     #[must_use]
-    pub fn used_names(topology: &Topology) -> BTreeSet<String> {
+    pub(crate) fn used_names(topology: &Topology) -> BTreeSet<String> {
         let mut used = used_by_nodes(topology);
         used.append(&mut used_by_builds(topology));
         used
@@ -364,7 +360,7 @@ fn yaml_value(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Strin
 
 #[cfg(test)]
 mod tests {
-    use super::{entries, line};
+    use super::{Secrets, entries, line};
 
     #[test]
     fn each_form_gives_the_value() {
@@ -416,5 +412,21 @@ mod tests {
             let value: String = (0..random.usize(..8)).map(|_| signs[random.usize(..signs.len())]).collect();
             assert_eq!(entries(&line("A", &value)), [(1, Ok(("A".to_owned(), value)))]);
         }
+    }
+
+    #[test]
+    fn plain_secrets_must_be_hidden_from_builds() {
+        let folder = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
+        let text = "{name: shop, nodes: {n: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2}}}, services: {app: {build: .}}}";
+        let topology = rancher_topology::load(text).unwrap();
+        write("secrets.env", "A=b");
+        let secrets = Secrets::read(&[folder.path().join("secrets.env")]).unwrap();
+        let check = || secrets.check_builds(&topology, folder.path());
+        assert!(check().unwrap_err().to_string().contains("secrets.env could end up in the image of app"));
+        write(".dockerignore", "*.env");
+        assert!(check().is_ok());
+        write("Dockerfile.dockerignore", "log");
+        assert!(check().is_err());
     }
 }

@@ -58,9 +58,8 @@ pub struct Status {
     /// Secrets and builds that differ between nodes, and tags that have moved. They are drift for `--audit`.
     pub differences: Vec<String>,
     /// The nodes that answer, and have something installed.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub installed_nodes: Vec<NodeId>,
+    pub(crate) installed_nodes: Vec<NodeId>,
 }
 
 impl Status {

@@ -12,7 +12,7 @@ use crate::remote::protocol::state::{Health, InstanceHealth};
 
 /// The observations while one node is away.
 #[derive(Default)]
-pub struct Drill {
+pub(crate) struct Drill {
     /// The services that were healthy before and have failed a check, each with its nodes and the last reason there.
     failed: BTreeMap<ServiceId, BTreeMap<NodeId, String>>,
     /// The services that have failed in the last round.
@@ -25,7 +25,7 @@ pub struct Drill {
 
 /// A service that has not behaved as the simulation predicts.
 #[non_exhaustive]
-pub struct Difference {
+pub(crate) struct Difference {
     /// True if it has failed unexpectedly, and false if it has survived unexpectedly.
     pub is_worse: bool,
     /// The observation, with its likely cause.
@@ -34,7 +34,7 @@ pub struct Difference {
 
 impl Drill {
     /// Adds one round of answers from a cluster that was healthy before the node went away.
-    pub fn add_status(&mut self, topology: &Topology, status: Status, away: NodeId) {
+    pub(crate) fn add_status(&mut self, topology: &Topology, status: Status, away: NodeId) {
         self.rounds += 1;
         self.failing.clear();
         self.silent.extend(
@@ -115,7 +115,7 @@ impl Drill {
 
     /// Compares the observations with the failure of the nodes in `gone`, of which `away` is the last.
     #[must_use]
-    pub fn differences(&self, topology: &Topology, gone: &[NodeId], away: NodeId) -> Vec<Difference> {
+    pub(crate) fn differences(&self, topology: &Topology, gone: &[NodeId], away: NodeId) -> Vec<Difference> {
         let failures: Vec<Failure> = gone.iter().copied().map(Failure::Node).collect();
         let mut differences = Vec::new();
         let simulation = Simulation::of(topology);
@@ -157,7 +157,7 @@ impl Drill {
 
     /// Returns true if all other nodes have answered in several rounds.
     #[must_use]
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.rounds > 1 && self.silent.is_empty()
     }
 

@@ -29,7 +29,7 @@ use crate::remote::protocol::state::{ClusterRecord, Container, DataClaim, Instan
 use crate::rollout::changed_files_of;
 
 /// The contents of rendered files, by their paths.
-pub type Files = BTreeMap<String, Arc<str>>;
+pub(crate) type Files = BTreeMap<String, Arc<str>>;
 
 /// The starts of the names in a node's folder that `install.sh` only reads.
 const NOT_INSTALLED: [&str; 14] = [

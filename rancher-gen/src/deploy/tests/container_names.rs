@@ -22,7 +22,7 @@ fn another_major_version_is_refused_on_a_node_without_a_record() {
         let nodes = Simulation::default();
         deploy(&nodes, &version_of(file(name, keys, "postgres:16.9")), &options());
         for node in locked(&nodes.0).nodes.values_mut() {
-            node.records = Default::default();
+            node.records.clear();
         }
         let (outcome, plan) = deploy(&nodes, &version_of(file(name, keys, "postgres:17.6")), &options());
         assert!(

@@ -40,7 +40,7 @@ use super::{Context, Output, RenderError, Rendering};
 
 /// The `docs` output.
 #[derive(Debug)]
-pub struct Docs;
+pub(crate) struct Docs;
 
 impl Output for Docs {
     fn name(&self) -> &'static str {

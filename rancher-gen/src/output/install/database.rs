@@ -125,8 +125,7 @@ pub(super) fn patroni_configuration(
 ///
 /// # Errors
 /// Fails if YAML cannot represent a setting.
-#[doc(hidden)]
-pub fn add_patroni_texts(topology: &mut Topology) -> Result<(), RenderError> {
+pub(crate) fn add_patroni_texts(topology: &mut Topology) -> Result<(), RenderError> {
     for cluster in topology.database_clusters.clone() {
         let address = Raw::word("${{ address }}");
         let text = render_patroni(topology, &Templates::embedded(), &cluster, "${{ node }}", address)?;

@@ -31,14 +31,13 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering, compose, jobs, systemd};
 use crate::tree::Mode;
 
-#[doc(hidden)]
-pub use database::add_patroni_texts;
+pub(crate) use database::add_patroni_texts;
 pub(crate) use process::file_path;
-pub use process::restarted;
+pub(crate) use process::restarted;
 
 /// The `install` output.
 #[derive(Debug)]
-pub struct Install;
+pub(crate) struct Install;
 
 /// The settings of an engine that lets other hosts reach containers at their own addresses.
 const DAEMON: &str = "{\n  \"allow-direct-routing\": true\n}\n";

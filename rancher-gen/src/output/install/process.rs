@@ -273,7 +273,7 @@ pub(super) fn in_order(topology: &Topology, node: NodeId) -> Vec<&str> {
 
 /// Returns the host processes that `install.sh` restarts. `old` returns the previous contents of a file.
 #[must_use]
-pub fn restarted(
+pub(crate) fn restarted(
     topology: &Topology,
     tree: &Tree,
     old: impl Fn(&str) -> Option<String>,

@@ -50,7 +50,7 @@ use crate::tree::Mode;
 
 /// The `iptables` output.
 #[derive(Debug)]
-pub struct Iptables;
+pub(crate) struct Iptables;
 
 #[derive(Serialize)]
 struct Conf {

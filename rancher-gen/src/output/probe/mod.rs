@@ -14,7 +14,7 @@ use crate::template::{Raw, TemplateError, Templates};
 
 /// The `probe` output.
 #[derive(Debug)]
-pub struct Probe;
+pub(crate) struct Probe;
 
 #[derive(Serialize)]
 struct Script {
@@ -86,7 +86,11 @@ impl Output for Probe {
 ///
 /// # Errors
 /// When the template is wrong.
-pub fn script(topology: &Topology, templates: &Templates, nodes: &[NodeId]) -> Result<String, TemplateError> {
+pub(crate) fn script(
+    topology: &Topology,
+    templates: &Templates,
+    nodes: &[NodeId],
+) -> Result<String, TemplateError> {
     let flows = FlowGraph::of(topology);
     let policy = SecurityPolicy::of(topology, &flows);
     let probes = Probes::of(topology, &flows, &policy);

@@ -12,7 +12,7 @@ use crate::template::Raw;
 
 /// The `rancher` output.
 #[derive(Debug)]
-pub struct Rancher;
+pub(crate) struct Rancher;
 
 #[derive(Serialize)]
 struct Server {

@@ -30,11 +30,11 @@ use crate::template::{Piece, Raw};
 
 /// The `systemd` output.
 #[derive(Debug)]
-pub struct Systemd;
+pub(crate) struct Systemd;
 
 /// Returns the modes that a node supports: `managed`, plus `static` if a compose file can replace a starter.
 #[must_use]
-pub fn modes(topology: &Topology, node: NodeId) -> &'static [&'static str] {
+pub(crate) fn modes(topology: &Topology, node: NodeId) -> &'static [&'static str] {
     let replaceable = compose::stacks(topology, node)
         .iter()
         .any(|stack| stack.startable && stack.started_by != StartedBy::Person);

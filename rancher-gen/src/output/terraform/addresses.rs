@@ -9,7 +9,7 @@ use super::label::address;
 
 /// Returns the address of a resource in the rendered configuration. A classic listener has the address of its load balancer.
 #[must_use]
-pub fn address_of(resource: &Resource) -> String {
+pub(crate) fn address_of(resource: &Resource) -> String {
     match resource {
         Resource::Network(_) => "aws_vpc.network".to_owned(),
         Resource::Gateway(_) => "aws_internet_gateway.network".to_owned(),
@@ -37,13 +37,13 @@ pub fn address_of(resource: &Resource) -> String {
 
 /// Returns the address of a target group of an application or network load balancer.
 #[must_use]
-pub fn target_group_address(balancer: &LoadBalancer, group: &TargetGroup) -> String {
+pub(crate) fn target_group_address(balancer: &LoadBalancer, group: &TargetGroup) -> String {
     address("aws_lb_target_group", &balancer.name, Some(&group.key()))
 }
 
 /// Returns the address of a resource that is described by rows.
 #[must_use]
-pub fn described_address(Address { resource, owner, key, .. }: &Address) -> String {
+pub(crate) fn described_address(Address { resource, owner, key, .. }: &Address) -> String {
     match (owner, key.as_str()) {
         (Some(name), "") => address(resource, name, None),
         (Some(name), key) => address(resource, name, Some(key)),

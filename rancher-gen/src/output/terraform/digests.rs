@@ -58,8 +58,7 @@ impl Digests {
 }
 
 /// True if two renderings have the same resources, so that `deploy` needs no apply. `before` returns the text of an old file.
-#[doc(hidden)]
-pub fn is_release<'t>(before: impl Fn(&str) -> Option<&'t str>, after: &Tree) -> bool {
+pub(crate) fn is_release<'t>(before: impl Fn(&str) -> Option<&'t str>, after: &Tree) -> bool {
     let before = before(PATH).and_then(|text| serde_json::from_str::<Digests>(text).ok());
     before.zip(Digests::of(after)).is_some_and(|(old, new)| old.resources == new.resources)
 }

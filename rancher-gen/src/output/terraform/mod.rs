@@ -40,9 +40,9 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering};
 use crate::quote::Unquotable;
 use crate::template::Raw;
-pub use addresses::{address_of, described_address, target_group_address};
+pub(crate) use addresses::{address_of, described_address, target_group_address};
 pub(crate) use digests::Digests;
-pub use digests::is_release;
+pub(crate) use digests::is_release;
 use label::{aligned, label};
 
 /// The limit for `name_prefix` if no name sets a lower one.
@@ -50,7 +50,7 @@ const LONGEST_PREFIX: usize = 20;
 
 /// The `terraform` output.
 #[derive(Debug)]
-pub struct Terraform;
+pub(crate) struct Terraform;
 
 /// The variables of the cluster-wide templates.
 #[derive(Serialize)]

@@ -15,7 +15,7 @@ use super::applied::{Applied, Deployment};
 use super::cli::Cli;
 use crate::remote::{Host, locked, on_all};
 
-pub struct AwsBalancers {
+pub(crate) struct AwsBalancers {
     cli: Arc<dyn Cli>,
     groups: Vec<Group>,
     /// Two nodes must not each count on the other one.
@@ -56,7 +56,7 @@ enum State {
 
 /// The targets that have to pass the health check when they return.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum MustPass {
+pub(crate) enum MustPass {
     None,
     /// Those that served requests before this deployment took them out.
     AsBefore,
@@ -133,7 +133,7 @@ impl AwsBalancers {
     }
 
     /// Returns a reason for each of these nodes that no other target can stand in for, although the topology has one.
-    pub fn without_spare(&self, hosts: &[&Host]) -> Result<Vec<String>, String> {
+    pub(crate) fn without_spare(&self, hosts: &[&Host]) -> Result<Vec<String>, String> {
         let check = |group: &Group| {
             let serves = |host: &&&Host| group.targets.get(&host.address) != Some(&Role::MayBePassive);
             let is_only_target = |host: &&Host| group.targets.keys().eq([&host.address]);
@@ -157,7 +157,7 @@ impl AwsBalancers {
     /// Takes a node out, and waits until its connections are closed.
     ///
     /// The only serving node of a group stays, because its return would make the interruption longer.
-    pub fn deregister(&self, host: &Host) -> Result<(), String> {
+    pub(crate) fn deregister(&self, host: &Host) -> Result<(), String> {
         let mut left = Vec::new();
         let turn = locked(&self.leaving);
         for (group, id) in
@@ -181,7 +181,7 @@ impl AwsBalancers {
     }
 
     /// Puts these nodes back if they are out, and waits until they get requests.
-    pub fn register(&self, hosts: &[&Host], must_pass: MustPass) -> Result<(), String> {
+    pub(crate) fn register(&self, hosts: &[&Host], must_pass: MustPass) -> Result<(), String> {
         on_all(&self.groups, |group| self.register_in(group, hosts, must_pass)).into_iter().collect()
     }
 

@@ -34,7 +34,7 @@ pub(super) struct Commands {
 
 /// The output and the exit code of a script.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Answer {
+pub(crate) struct Answer {
     pub code: i32,
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,

@@ -25,9 +25,8 @@ use crate::environment;
 use applied::Applied;
 use cli::{Cli, Program};
 
-pub use balancers::{AwsBalancers, MustPass};
-pub use commands::Answer as ScriptResult;
-pub use systems_manager::SystemsManager;
+pub(crate) use balancers::{AwsBalancers, MustPass};
+pub(crate) use systems_manager::SystemsManager;
 
 #[doc(hidden)]
 impl Access {
@@ -98,13 +97,13 @@ impl Access {
     }
 
     /// Returns the load balancers of nodes that are reached over ssh.
-    pub fn balancers(&self, topology: &Topology) -> Result<AwsBalancers, String> {
+    pub(crate) fn balancers(&self, topology: &Topology) -> Result<AwsBalancers, String> {
         let region = topology.region().ok_or("the topology has no region")?;
         AwsBalancers::of_outputs(Arc::new(Program::new(region)), topology, &self.applied(topology, &|_| ())?)
     }
 
     /// Returns the commands that apply a topology file, as indented lines.
-    pub fn commands(&self, topology: &Topology, file: &str, templates: Option<&Path>) -> Vec<String> {
+    pub(crate) fn commands(&self, topology: &Topology, file: &str, templates: Option<&Path>) -> Vec<String> {
         let (file, folder) = (
             quoted(file) + &environment::option(topology.environment.as_deref()),
             self.folder(topology).display().to_string(),

@@ -18,7 +18,7 @@ use crate::remote::{Bundle, Connection, Host, Notify, Output, Prerequisite, Scri
 /// The seconds until a new node has its agent.
 const BOOT_TIME: u64 = 300;
 
-pub struct SystemsManager {
+pub(crate) struct SystemsManager {
     commands: Commands,
     deployment: Deployment,
     instances: BTreeMap<Ipv4Addr, String>,
@@ -39,12 +39,12 @@ impl SystemsManager {
     }
 
     /// True if Terraform has a machine with this address.
-    pub fn has(&self, address: Ipv4Addr) -> bool {
+    pub(crate) fn has(&self, address: Ipv4Addr) -> bool {
         self.instances.contains_key(&address)
     }
 
     /// True if a node exists, and Terraform has uploaded these files for it.
-    pub fn is_applied(&self, tree: &Tree, host: &Host) -> bool {
+    pub(crate) fn is_applied(&self, tree: &Tree, host: &Host) -> bool {
         self.has(host.address) && self.deployment.digests.get(&host.address) == Some(&digest(tree, host))
     }
 
@@ -98,7 +98,7 @@ impl SystemsManager {
     }
 
     /// Waits for nodes that have never connected, and passes their names to `announce` before that.
-    pub fn wait_for_new(&self, hosts: &[Host], announce: impl Fn(&[&str], u64)) -> Result<(), String> {
+    pub(crate) fn wait_for_new(&self, hosts: &[Host], announce: impl Fn(&[&str], u64)) -> Result<(), String> {
         let known: Vec<(&Host, &str)> =
             hosts.iter().filter_map(|host| Some((host, self.instance(host).ok()?))).collect();
         let missing = || {
@@ -114,7 +114,7 @@ impl SystemsManager {
         Ok(())
     }
 
-    pub fn balancers(&self, topology: &Topology) -> AwsBalancers {
+    pub(crate) fn balancers(&self, topology: &Topology) -> AwsBalancers {
         AwsBalancers::of_deployment(
             Arc::clone(&self.commands.cli),
             topology,
@@ -124,31 +124,31 @@ impl SystemsManager {
     }
 
     /// Returns the bucket's record of stored data. A line has an address, a service and a folder.
-    pub fn recorded_data(&self) -> Result<String, String> {
+    pub(crate) fn recorded_data(&self) -> Result<String, String> {
         let text = self.commands.cli.call(&["s3", "cp", "--only-show-errors", &self.data_url(), "-"], &[])?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
     /// Replaces that record. A new node reads it to decide whether it waits for data.
-    pub fn record_data(&self, lines: &str) -> Result<(), String> {
+    pub(crate) fn record_data(&self, lines: &str) -> Result<(), String> {
         self.commands
             .cli
             .call(&["s3", "cp", "--only-show-errors", "-", &self.data_url()], lines.as_bytes())
             .map(drop)
     }
 
-    pub fn remove_old_objects(&self) -> Result<(), String> {
+    pub(crate) fn remove_old_objects(&self) -> Result<(), String> {
         self.commands.remove_old_objects()
     }
 
     /// Runs a script whose own text can have a secret, and returns its output unchanged.
-    pub fn relay(&self, host: &Host, script: &str, input: &[u8]) -> Result<Answer, String> {
+    pub(crate) fn relay(&self, host: &Host, script: &str, input: &[u8]) -> Result<Answer, String> {
         let reader = r#"IFS= read -r -d '' script && exec bash -c "$script""#;
         self.commands.run(self.instance(host)?, reader, &[script.as_bytes(), b"\0", input].concat())
     }
 
     /// Returns the command that opens a shell on a node.
-    pub fn login(&self, host: &Host) -> Result<String, String> {
+    pub(crate) fn login(&self, host: &Host) -> Result<String, String> {
         Ok(format!(
             "aws ssm start-session --region {} --target {}",
             self.deployment.region,

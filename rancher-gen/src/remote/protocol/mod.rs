@@ -107,7 +107,7 @@ pub(super) enum Input<'a> {
 
 /// The work that a node on AWS does before a request, because there it also installs itself.
 #[derive(Debug, Clone, Copy)]
-pub enum Prerequisite {
+pub(crate) enum Prerequisite {
     Nothing,
     /// It reads its secrets from Parameter Store.
     Secrets,

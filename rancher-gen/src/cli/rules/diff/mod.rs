@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::netfilter::{Change, Difference, InterfacePattern, Kind, Sent, SentTo, Unfollowed};
 use rancher_topology::packet::{Family, Field, Intervals, Known};

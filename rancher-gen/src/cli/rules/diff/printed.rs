@@ -1,6 +1,6 @@
 //! The JSON output of `diff --rules`.
 
-use rancher_gen::exit::Exit;
+use crate::exit::Exit;
 use rancher_topology::netfilter::{Difference, Kind, Packet, Sent, Unfollowed};
 use rancher_topology::packet::{Family, Field, Known};
 use schemars::{JsonSchema, Schema};

@@ -8,9 +8,9 @@ pub(in crate::cli) use json::schema;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
+use crate::exit::Exit;
+use crate::read::host::{self, Missing, Read};
 use ipnet::IpNet;
-use rancher_gen::exit::Exit;
-use rancher_gen::read::host::{self, Missing, Read};
 use rancher_topology::netfilter::open::{Cause, Closed, Host, OpenPort};
 use rancher_topology::packet::Family;
 use rancher_topology::scalar::Ports;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use rancher_gen::read::host::Missing;
-use rancher_gen::report::wrapped;
+use crate::read::host::Missing;
+use crate::report::wrapped;
 use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::netfilter::open::{Backend, Clients, Closed, Doubt, OpenPort, Selection};
 use rancher_topology::packet::Family;

@@ -2,7 +2,7 @@
 //!
 //! The empty nodes belong to a second trial with a copy of the storage, so the first one keeps its data.
 
-use rancher_gen::deploy::{Cluster, PointInTime, Source};
+use crate::deploy::{Cluster, PointInTime, Source};
 use rancher_topology::topology::Backup;
 
 use super::{Check, CheckKind, Context, Finding, progress, visits};

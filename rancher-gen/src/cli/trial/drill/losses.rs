@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use rancher_gen::deploy::Drill;
+use crate::deploy::Drill;
 use rancher_topology::Topology;
 use rancher_topology::failure::{EntryState, Failure as Loss, Outcome, Simulation};
 use rancher_topology::topology::NodeId;

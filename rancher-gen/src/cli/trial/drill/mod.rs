@@ -13,9 +13,9 @@ mod writes;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use rancher_gen::deploy::{Cluster, End, Options, Secrets, Version};
-use rancher_gen::exit::Exit;
-use rancher_gen::template::Templates;
+use crate::deploy::{Cluster, End, Options, Secrets, Version};
+use crate::exit::Exit;
+use crate::template::Templates;
 use rancher_topology::Topology;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -185,8 +185,7 @@ impl<'a> Context<'a> {
         let topology = version.topology();
         let mut values = Secrets::default();
         secrets::complete(trial, topology, &mut values, true)?;
-        let mut options = Options::default();
-        options.folder = input.folder();
+        let options = Options { folder: input.folder(), ..Options::default() };
         let clients = Clients::of(topology);
         let mut sites = sites::all(topology, &clients);
         // The proxy answers for these, whatever becomes of their services.

@@ -3,8 +3,8 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use rancher_gen::output::probe;
-use rancher_gen::template::Templates;
+use crate::output::probe;
+use crate::template::Templates;
 use rancher_topology::scalar::PortRange;
 use rancher_topology::topology::{Endpoint, NodeId};
 use serde::Deserialize;

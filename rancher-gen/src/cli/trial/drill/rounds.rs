@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use rancher_gen::deploy::Status;
+use crate::deploy::Status;
 use rancher_topology::Topology;
 
 use super::visits::Visit;

@@ -64,7 +64,7 @@ fn works(status: &str, usual_status: &str) -> bool {
 }
 
 /// Returns curl's option for a site with a password. Without it, the proxy would answer in place of the application.
-fn login(secrets: &rancher_gen::deploy::Secrets, site: &Site<'_>) -> String {
+fn login(secrets: &crate::deploy::Secrets, site: &Site<'_>) -> String {
     let Some((user, secret)) = site.rule.and_then(|rule| rule.settings.users.first()) else {
         return String::new();
     };

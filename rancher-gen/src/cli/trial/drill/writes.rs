@@ -16,7 +16,7 @@ use super::rounds::PATIENCE;
 use super::{Context, Finding};
 use crate::cli::Failure;
 use crate::cli::trial::docker;
-use rancher_gen::template::built_in_file;
+use crate::template::built_in_file;
 
 const SCRIPT: &str = "trial/writes";
 
