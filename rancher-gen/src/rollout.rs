@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Deploy;
 use rancher_topology::rollout::{ChangedFiles, earlier_nodes};
 use rancher_topology::scalar::Name;
@@ -31,10 +30,9 @@ pub(crate) fn changed_files_of(
     (old, before): (&Topology, &BTreeMap<String, Arc<str>>),
     (new, after): (&Topology, &Tree),
 ) -> BTreeMap<NodeId, ChangedFiles> {
-    let by_name: BTreeMap<&str, NodeId> =
-        earlier.keys().map(|id| (new[*id].name.as_str(), *id)).collect_btree();
+    let by_name: BTreeMap<&str, NodeId> = earlier.keys().map(|id| (new[*id].name.as_str(), *id)).collect();
     let by_earlier_name: BTreeMap<&str, NodeId> =
-        earlier.iter().map(|(id, earlier)| (old[*earlier].name.as_str(), *id)).collect_btree();
+        earlier.iter().map(|(id, earlier)| (old[*earlier].name.as_str(), *id)).collect();
     let earlier_file = |path: &str| {
         let (node, file) = of_node(path)?;
         let folder = &old[earlier[by_name.get(node)?]].name;
@@ -92,10 +90,10 @@ fn changed_certificates(before: &str, after: &str) -> BTreeSet<String> {
         };
         Some(([instance, secret, owner, folder], names.split(',').collect()))
     }
-    let known: BTreeMap<_, _> = before.lines().filter_map(row).collect_btree();
+    let known: BTreeMap<_, _> = before.lines().filter_map(row).collect();
     let rows = after.lines().filter_map(row);
     let changed = rows.filter(|(key, names)| known.get(key).is_none_or(|old| !names.is_subset(old)));
-    changed.map(|([instance, ..], _)| instance.to_owned()).collect_btree()
+    changed.map(|([instance, ..], _)| instance.to_owned()).collect()
 }
 
 /// Stands in [`new_secrets`] for the secrets that only a file outside the project names.
@@ -166,7 +164,7 @@ fn changed_sets<'t>(before: &BTreeMap<String, Arc<str>>, after: &'t Tree) -> BTr
         .filter(|(path, file)| before.get(path.as_str()).is_none_or(|earlier| *earlier != file.contents));
     let names = changed
         .filter_map(|(path, _)| path.as_str().strip_prefix("cluster/iptables/")?.strip_suffix(".ipset"));
-    names.collect_btree()
+    names.collect()
 }
 
 /// Returns true if a `firewall.conf` uses any of `sets`.

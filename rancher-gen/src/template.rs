@@ -16,7 +16,6 @@ use std::path::{Path, PathBuf};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Serde, Value};
 use minijinja::{AutoEscape, Environment, ErrorKind, State, UndefinedBehavior};
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::scalar::Key;
 use serde::Serialize;
@@ -234,8 +233,8 @@ impl Templates {
     #[must_use]
     pub fn ignored(&self, dir: &Path) -> BTreeMap<PathBuf, Option<&str>> {
         let paths = files::templates().flat_map(|(name, _)| Path::new(name).ancestors());
-        let overrides: BTreeSet<PathBuf> = folder::override_paths().iter().map(PathBuf::from).collect_btree();
-        let known: BTreeSet<&Path> = paths.collect_btree();
+        let overrides: BTreeSet<PathBuf> = folder::override_paths().iter().map(PathBuf::from).collect();
+        let known: BTreeSet<&Path> = paths.collect();
         let names = || known.iter().copied().filter_map(Path::to_str);
         let mut all = BTreeMap::new();
         for folder in &known {

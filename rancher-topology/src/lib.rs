@@ -66,14 +66,11 @@
 //! # Stability
 //!
 //! The modules [`probe`], [`rancher`] and [`rollout`] are **not stable**. They are public only because `rancher-gen`
-//! needs them. Existing code that uses them keeps working, but new code should not depend on them.
-use crate::collections::OrderByKey as _;
+//! needs them, so do not depend on them.
 
 pub mod audit;
 pub mod builder;
 pub mod change;
-#[doc(hidden)]
-pub mod collections;
 mod cycles;
 pub mod diagnostic;
 pub mod document;
@@ -186,7 +183,7 @@ fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic
         topology::references::locate(text, errors);
         document::templates::explain(text, errors);
     }
-    refused.order_by_key(|d| d.labels.first().map(|label| label.span));
+    refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
     Resolved { document, topology, refused, obstacles, accepted }
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::support::examples::top;
 
 /// A module may import only the modules before it.
-const MODEL: &str = "collections cycles names wording diagnostic scalar packet netfilter document fix provider topology \
+const MODEL: &str = "cycles names wording diagnostic scalar packet netfilter document fix provider topology \
                      product foreign flow policy reach failure probe audit lint rancher validate tighten change rollout shown loader builder prelude";
 
 /// The pairs that import each other. Products set defaults, and the changes of data follow from `rollout::fates`.

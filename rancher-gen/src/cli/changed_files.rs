@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use crate::tree::{Difference, DifferenceKind};
-use rancher_topology::collections::CollectBTree as _;
 
 /// Returns a line for each file that differs. The same file on several nodes gets one line, as do all files of added or
 /// removed nodes.
@@ -18,7 +17,7 @@ pub(super) fn summary(differences: &[Difference]) -> String {
     let whole_nodes: BTreeSet<&str> = all()
         .filter(|(verb, (path, _))| *verb != "change" && path == "nodes/*/install.sh")
         .filter_map(|(_, (_, node))| node)
-        .collect_btree();
+        .collect();
     let mut rows: BTreeMap<(&str, String), BTreeSet<&str>> = BTreeMap::new();
     for (verb, (path, node)) in all() {
         let is_whole = node.is_some_and(|node| whole_nodes.contains(node));

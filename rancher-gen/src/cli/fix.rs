@@ -6,7 +6,6 @@ use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::path::Path;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::validate::Mended;
 
 use super::Failure;
@@ -27,7 +26,7 @@ pub(super) fn told(mended: &Mended, name: &str, done: &str) -> String {
     let count = |number: usize| format!("{number} {}", if number == 1 { "finding" } else { "findings" });
     let mut out = format!("{name}: {} {done}\n", count(mended.applied));
     let mut left_out = |positions: &[usize], why: &str| {
-        let ids: BTreeSet<&str> = positions.iter().map(|at| mended.report.findings[*at].id).collect_btree();
+        let ids: BTreeSet<&str> = positions.iter().map(|at| mended.report.findings[*at].id).collect();
         if !ids.is_empty() {
             let ids: Vec<&str> = ids.into_iter().collect();
             let _ = writeln!(out, "{} not fixed ({}): {why}", count(positions.len()), ids.join(", "));

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use crate::exit::Exit;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
@@ -114,8 +113,7 @@ pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failur
     };
     let is_own = |name: &str| own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name));
     let all = Product::built_in().iter().filter(|(name, _)| !is_own(name)).chain(&own);
-    let mut products: BTreeMap<_, _> =
-        all.map(|(name, product)| (name.as_str(), entry(product))).collect_btree();
+    let mut products: BTreeMap<_, _> = all.map(|(name, product)| (name.as_str(), entry(product))).collect();
     if let Some(wanted) = &args.name {
         let near = nearest(wanted, products.keys().copied());
         products.retain(|name, _| name.eq_ignore_ascii_case(wanted.trim()));

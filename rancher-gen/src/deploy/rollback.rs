@@ -5,7 +5,6 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::fix::Editor;
 use rancher_topology::rollout::{Reason, planning::Outline};
 use rancher_topology::scalar::Days;
@@ -185,7 +184,7 @@ fn longest_keep(present: &Topology, machines: &[Machine]) -> Option<Days> {
 /// Lets an earlier topology take over the names that the cluster has now, because a rollback can undo a rename.
 fn allow_present_names(earlier: &mut Topology, present: &Topology, machines: &[Machine]) {
     let newest_records = machines.iter().filter_map(|machine| machine.records().next());
-    let texts: BTreeSet<&str> = newest_records.map(|record| record.topology.as_str()).collect_btree();
+    let texts: BTreeSet<&str> = newest_records.map(|record| record.topology.as_str()).collect();
     let environment = present.environment.as_deref();
     let names = texts.into_iter().filter_map(|text| Some(load_earlier(text, environment).ok()?.name));
     earlier.renamed_from.extend(names.chain([present.name.clone()]));
@@ -217,7 +216,7 @@ fn no_version(history: &History, number: Option<u64>) -> Error {
         return error.and("they record only versions of `deploy`").and(FROM_GIT);
     }
     let reachable = history.deployments.iter().filter(|deployment| deployment.version.is_some());
-    let numbers: BTreeSet<u64> = reachable.map(|deployment| deployment.number).collect_btree();
+    let numbers: BTreeSet<u64> = reachable.map(|deployment| deployment.number).collect();
     let numbers: Vec<String> = numbers.iter().map(u64::to_string).collect();
     error
         .and(format!(

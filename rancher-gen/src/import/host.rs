@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, ToSocketAddrs as _};
 
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::scalar::{Engine, Os, Ports};
 use serde_json::Value as Json;
 
@@ -130,7 +129,7 @@ impl Survey {
             }
         }
         // A running container tells more than a stopped one of the same service.
-        survey.containers.order_by_key(|container| !container.is_running());
+        survey.containers.sort_by_key(|container| !container.is_running());
         survey
     }
 
@@ -155,7 +154,7 @@ impl Survey {
         joined
             .filter(|own| own.label("project") != project && own.is_running())
             .map(Container::name)
-            .collect_btree()
+            .collect()
     }
 
     /// Returns the facts about the image that a container runs.

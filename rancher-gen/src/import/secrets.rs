@@ -6,7 +6,6 @@ use std::ops::Range;
 
 use indexmap::IndexMap;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::foreign::{self, literal};
 
 use super::compose::{Project, Value, words};
@@ -235,7 +234,7 @@ impl Secrets {
         for (at, text) in texts.iter().enumerate() {
             all.extend(self.occurrences(text).map(|range| (at, range, "")));
         }
-        all.order_by_key(|(at, range, _)| (*at, range.start, std::cmp::Reverse(range.end)));
+        all.sort_by_key(|(at, range, _)| (*at, range.start, std::cmp::Reverse(range.end)));
         let mut all = all.into_iter().peekable();
         let convert = |(at, text): (usize, &String)| {
             let (mut out, mut done) = (String::new(), 0);

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::planning::{AwaitedServer, awaited_servers};
 use rancher_topology::rollout::servers_of_job;
 use rancher_topology::topology::{EnvironmentValue, NodeId, Service, ServiceId, Topology};
@@ -120,11 +119,11 @@ pub(crate) fn due(before: &str, after: &str) -> BTreeSet<String> {
         let [name, version, "once", ..] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
         Some([name, version])
     }
-    let known: BTreeSet<_> = before.lines().filter_map(once).collect_btree();
+    let known: BTreeSet<_> = before.lines().filter_map(once).collect();
     after
         .lines()
         .filter_map(once)
         .filter(|job| !known.contains(job))
         .map(|[name, _]| name.to_owned())
-        .collect_btree()
+        .collect()
 }

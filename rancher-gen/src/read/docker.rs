@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use rancher_topology::audit::{LiveContainer, LiveNetwork, Published};
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Protocol;
 use rancher_topology::{Diagnostic, Span};
 use serde_json::Value;
@@ -71,7 +70,7 @@ pub fn succeeded(text: &str) -> BTreeSet<String> {
     };
     let names =
         all.iter().filter(has_succeeded).filter_map(|one| name_of(one).or_else(|| one["Names"].as_str()));
-    names.flat_map(|names| names.split(',')).map(str::to_owned).collect_btree()
+    names.flat_map(|names| names.split(',')).map(str::to_owned).collect()
 }
 
 impl Read {

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::compose::{SERVICE_KEYS, Shape};
 use rancher_topology::scalar::{Cpus, Memory};
 use serde_json::Value;
@@ -23,7 +22,7 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     let shown = FIELDS
         .iter()
         .filter_map(|(key, field, shape)| Some((key.as_str(), values(container.pointer(field)?, *shape)?)));
-    let mut all: BTreeMap<_, _> = shown.collect_btree();
+    let mut all: BTreeMap<_, _> = shown.collect();
     all.extend(container.get("Mounts").map(|mounts| ("volumes", named_volumes(mounts))));
     all.extend(
         container
@@ -55,7 +54,7 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
 pub(super) fn read_listed(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     let labels = container["Labels"].as_str().unwrap_or_default().split(',');
     let projects = labels.filter_map(|label| label.strip_prefix(PROJECT)?.strip_prefix('='));
-    projects.map(|project| ("project", vec![project.to_owned()])).collect_btree()
+    projects.map(|project| ("project", vec![project.to_owned()])).collect()
 }
 
 fn values(value: &Value, shape: Shape) -> Option<Vec<String>> {

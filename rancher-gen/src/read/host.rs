@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::netfilter::open::{Cause, Doubt, Host, OtherTable};
 use rancher_topology::netfilter::{HostFacts, RuleSet};
 use rancher_topology::packet::Family;
@@ -98,7 +97,7 @@ pub fn read(text: &str, family: Option<Family>) -> Result<Read, Vec<Diagnostic>>
     }
     read.missing.extend((!pasted.has(Part::Nftables)).then_some(Missing::Nftables));
     read.notes.extend(iptables::ignored_prose(&pasted));
-    read.notes.order_by_key(|note| note.line);
+    read.notes.sort_by_key(|note| note.line);
     read.notes.dedup();
     Ok(read)
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::netfilter::open::Listener;
 use rancher_topology::packet::Family;
 use rancher_topology::scalar::Protocol;
@@ -93,7 +92,7 @@ pub(super) fn read(text: &str, family: Family, notes: &mut Vec<Note>) -> BTreeMa
     }
     // The kernel prefers the most specific socket.
     for all in listeners.values_mut() {
-        all.order_by_key(|one| (one.address.is_none(), one.interface.is_none()));
+        all.sort_by_key(|one| (one.address.is_none(), one.interface.is_none()));
     }
     listeners
 }

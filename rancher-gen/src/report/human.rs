@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use indexmap::IndexMap;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::lint::Report;
 use rancher_topology::{Applicability, Diagnostic, Severity, validate};
 
@@ -85,7 +84,7 @@ fn totals(source: &Source, report: &Report) -> String {
         let _ = write!(out, "; {} allowed", report.allowed.len());
     }
     if !report.unchecked.is_empty() {
-        let ids: BTreeSet<&str> = report.unchecked.iter().map(|one| one.id).collect_btree();
+        let ids: BTreeSet<&str> = report.unchecked.iter().map(|one| one.id).collect();
         let _ = write!(out, "; {} not checked", count(ids.len(), "lint"));
         if explained.is_empty() {
             out += " until the errors are fixed";
@@ -186,7 +185,7 @@ fn hints(findings: &[Diagnostic]) -> String {
         out.push_str("`allow: {ID: REASON}` in a service, or at the top level, accepts a finding\n");
     }
     let known: BTreeSet<&str> =
-        findings.iter().map(|finding| finding.id).filter(|id| validate::lint(id).is_some()).collect_btree();
+        findings.iter().map(|finding| finding.id).filter(|id| validate::lint(id).is_some()).collect();
     match (known.len(), known.first()) {
         (1, Some(id)) => {
             let _ = writeln!(out, "`rancher-gen explain {id}` shows details");

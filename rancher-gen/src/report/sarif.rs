@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::fix::Editor;
 use rancher_topology::lint::{Lint, Report};
 use rancher_topology::validate::{self, lints};
@@ -170,8 +169,7 @@ impl Rules {
     fn of(report: &Report) -> Self {
         let mut rules = Self { all: Vec::new(), positions: BTreeMap::new() };
         let allowed = report.allowed.iter().map(|allowed| &allowed.finding);
-        let reported: BTreeSet<&str> =
-            report.findings.iter().chain(allowed).map(|one| one.id).collect_btree();
+        let reported: BTreeSet<&str> = report.findings.iter().chain(allowed).map(|one| one.id).collect();
         for lint in lints() {
             rules.add(lint.id, || rule(lint, reported.contains(lint.id)));
         }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::{image, options};
-use crate::collections::CollectBTree as _;
 use crate::document::Restart;
 use crate::scalar::Protocol;
 use crate::topology::{Job, NodeId, ServiceNetwork, Topology};
@@ -164,9 +163,9 @@ pub fn containers_with_exits(
                 Some(Published { host, protocol: publish.protocol, address, container })
             })
         });
-        let expected: BTreeSet<Published> = expected.collect_btree();
-        let more: BTreeSet<Published> = published.difference(&expected).copied().collect_btree();
-        let less: BTreeSet<Published> = expected.difference(published).copied().collect_btree();
+        let expected: BTreeSet<Published> = expected.collect();
+        let more: BTreeSet<Published> = published.difference(&expected).copied().collect();
+        let less: BTreeSet<Published> = expected.difference(published).copied().collect();
         if !more.is_empty() {
             found.push(ContainerDifference::Publishes(name.clone(), more));
         }

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 
-use crate::collections::CollectBTree as _;
 use crate::packet::{Family, Intervals, number};
 use crate::policy::{Direction, EffectiveGroup, EffectiveRule, RulePeer, SecurityPolicy};
 use crate::scalar::Traffic;
@@ -167,7 +166,7 @@ fn compare(
     found: &mut Vec<GroupDifference>,
 ) {
     let both = || live.iter().chain(expected);
-    let protocols: BTreeSet<Option<u8>> = both().map(|rule| rule.protocol).chain([None]).collect_btree();
+    let protocols: BTreeSet<Option<u8>> = both().map(|rule| rule.protocol).chain([None]).collect();
     let mut differs: BTreeMap<Way, Vec<(u128, u128)>> = BTreeMap::new();
     for protocol in protocols {
         let of = |rules: &[&LiveRule]| -> Vec<LiveRule> {
@@ -249,7 +248,7 @@ impl Peers {
             LivePeer::Group(name) => Some(name.clone()),
             LivePeer::Network(_) => None,
         });
-        Self { v4: of(Family::V4), v6: of(Family::V6), groups: groups.collect_btree() }
+        Self { v4: of(Family::V4), v6: of(Family::V6), groups: groups.collect() }
     }
 
     fn without(&self, other: &Self) -> Vec<DifferentPeer> {

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::{IpNet, Ipv4Net};
 
 use super::essential::{Essential, essentials};
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Provider;
 use crate::flow::{FlowEndpoint, FlowGraph, FlowId};
 use crate::netfilter::{
@@ -251,7 +250,7 @@ pub fn host(
     let missing_interfaces: Vec<String> =
         outside.iter().filter(|name| !has(name)).map(|name| (*name).to_owned()).collect();
     let address_elsewhere = carrier.as_ref().map_or(!has_more, |name| !outside.contains(&name.as_str()));
-    let mut inbound: BTreeSet<&str> = outside.iter().filter(|name| has(name)).copied().collect_btree();
+    let mut inbound: BTreeSet<&str> = outside.iter().filter(|name| has(name)).copied().collect();
     inbound.extend(carrier.as_deref());
     let inbound: Vec<&str> = inbound.into_iter().collect();
 
@@ -260,7 +259,7 @@ pub fn host(
     let tracer = Tracer::new(rules, &facts);
     let all_rules =
         rules.tables.values().flat_map(|table| table.chains.values()).flat_map(|chain| &chain.rules);
-    let changed: BTreeSet<Field> = all_rules.flat_map(|rule| rule.target.changes()).collect_btree();
+    let changed: BTreeSet<Field> = all_rules.flat_map(|rule| rule.target.changes()).collect();
     let mut audit = Audit { rules, facts: &facts, inbound: &inbound, admission: &admission, changed, tracer };
     let (mut differences, whole) = audit.differences(&policy, carrier.as_deref());
     let needs = needs(topology, flows, node, family);
@@ -295,7 +294,7 @@ pub fn host(
         let essentials = towards_network.chain(loopback).flat_map(|one| essentials(one, family)).collect();
         differences.extend(audit.refused_essentials(essentials));
     }
-    differences.order_by_key(|one| one.packets.kind);
+    differences.sort_by_key(|one| one.packets.kind);
     let (unneeded, all_unneeded) = audit.unneeded(&differences);
     drop(audit);
     let whole = whole && !has_more;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::{ContainerDifference, LiveContainer};
-use crate::collections::CollectBTree as _;
 use crate::topology::{Bridge, NodeId, Segment, Service, ServiceNetwork, StartedBy, Topology, is_read_only};
 
 pub(super) fn differences(
@@ -17,7 +16,7 @@ pub(super) fn differences(
         return Vec::new();
     }
     let stated = service.options.stated_on(topology, node).into_iter();
-    let mut stated: BTreeMap<_, _> = stated.map(|(key, value)| (key, value.into_words())).collect_btree();
+    let mut stated: BTreeMap<_, _> = stated.map(|(key, value)| (key, value.into_words())).collect();
     stated.extend(service.user.iter().map(|user| ("user", vec![user.clone()])));
     stated.extend(service.privileged.then(|| ("privileged", vec!["true".to_owned()])));
     stated.insert("volumes", service.volumes.iter().filter_map(|volume| named_volume(volume)).collect());

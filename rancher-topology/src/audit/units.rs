@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::CollectBTree as _;
 use crate::topology::{Alerts, NodeId, Process, Service, Topology, Wireguard};
 
 /// A live systemd unit.
@@ -78,7 +77,7 @@ impl UnitDifference {
 #[must_use]
 pub fn units(topology: &Topology, node: NodeId, live: &[LiveUnit]) -> Vec<(String, UnitDifference)> {
     let mut live: BTreeMap<&str, &LiveUnit> =
-        live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect_btree();
+        live.iter().filter(|unit| unit.exists()).map(|unit| (unit.name.as_str(), unit)).collect();
     let mut found = watcher(topology, &live);
     found.extend(
         tunnel(topology, &live).into_iter().map(|difference| (Wireguard::UNIT.to_owned(), difference)),

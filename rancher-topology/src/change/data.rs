@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ends::Matched;
 use super::successors::successors;
 use super::{DataChange, DataRisk, PlacementChange, kept};
-use crate::collections::CollectBTree as _;
 use crate::document::Quorum;
 use crate::product::{
     DataFolder, ImageMismatch, Kept, Server, contains, data_folders, is_disposable, stored_data,
@@ -58,10 +57,8 @@ fn under_new_names(
     if pairs.is_empty() {
         return Default::default();
     }
-    let names: BTreeMap<&str, &str> = pairs
-        .iter()
-        .map(|(before, after)| (old[*before].name.as_str(), new[*after].name.as_str()))
-        .collect_btree();
+    let names: BTreeMap<&str, &str> =
+        pairs.iter().map(|(before, after)| (old[*before].name.as_str(), new[*after].name.as_str())).collect();
     for folder in &mut folders {
         if let Some(name) = names.get(folder.service.as_str()) {
             (*name).clone_into(&mut folder.service);
@@ -76,7 +73,7 @@ fn under_new_names(
 /// Returns the old nodes by the names that they have in a [`Folder`].
 fn node_names(old: &Topology, new: &Topology, matched: &Matched) -> BTreeMap<String, NodeId> {
     let mut all: BTreeMap<String, NodeId> =
-        kept(&matched.nodes).map(|(before, after)| (new[after].name.to_string(), before)).collect_btree();
+        kept(&matched.nodes).map(|(before, after)| (new[after].name.to_string(), before)).collect();
     for node in matched.nodes.iter().filter(|(_, after)| after.is_none()).filter_map(|(before, _)| *before) {
         let name = &old[node].name;
         let is_taken = new.node_named(name).is_some();
@@ -95,7 +92,7 @@ fn reported(old: &Topology, nodes: &BTreeMap<String, NodeId>) -> Vec<Folder> {
         paths
     };
     let paths: Vec<Vec<&str>> = old.service_ids().map(paths).collect();
-    let names: BTreeMap<NodeId, &String> = nodes.iter().map(|(name, node)| (*node, name)).collect_btree();
+    let names: BTreeMap<NodeId, &String> = nodes.iter().map(|(name, node)| (*node, name)).collect();
     let mut all = Vec::new();
     for (node, name) in names {
         for id in services_on(old, node) {
@@ -172,7 +169,7 @@ fn renamed(old: &Topology, new: &Topology, matched: &Matched) -> Vec<DataChange>
     let folders = |topology, id| data_folders(topology, id).into_iter().filter_map(|own| on_node(&own));
     let gone = matched.services.iter().filter(|(_, after)| after.is_none()).filter_map(|(before, _)| *before);
     let gone: BTreeMap<String, ServiceId> =
-        gone.flat_map(|id| folders(old, id).map(move |folder| (folder, id))).collect_btree();
+        gone.flat_map(|id| folders(old, id).map(move |folder| (folder, id))).collect();
     let added =
         matched.services.iter().filter(|(before, _)| before.is_none()).filter_map(|(_, after)| *after);
     let change = |service| {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::collections::CollectBTree as _;
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
 
 /// An item's handles in the old and the new topology.
@@ -52,7 +51,7 @@ pub(super) fn by_names<Key: Ord + Clone, Id: Copy>(
     new: impl Iterator<Item = (Key, impl IntoIterator<Item = Key>, Id)>,
 ) -> Vec<Pair<Id>> {
     let old: Vec<(Key, Id)> = old.collect();
-    let existing: BTreeSet<Key> = old.iter().map(|(key, _)| key.clone()).collect_btree();
+    let existing: BTreeSet<Key> = old.iter().map(|(key, _)| key.clone()).collect();
     let new = new.map(|(present, former, id)| {
         let found = former.into_iter().chain([present.clone()]).filter(|key| existing.contains(key)).last();
         (found.unwrap_or(present), id)
@@ -68,7 +67,7 @@ fn nodes(old: &Topology, new: &Topology) -> Vec<Pair<NodeId>> {
         new.node_ids().map(|id| (&new[id].name, former(id), id)),
     );
     let gone = named.iter().filter(|(_, new)| new.is_none()).filter_map(|(old, _)| *old);
-    let mut gone: BTreeMap<_, NodeId> = gone.map(|id| (old[id].machine_address, id)).collect_btree();
+    let mut gone: BTreeMap<_, NodeId> = gone.map(|id| (old[id].machine_address, id)).collect();
     let mut all: Vec<Pair<NodeId>> = Vec::new();
     for (before, after) in named {
         match (before, after) {
@@ -89,8 +88,7 @@ pub(super) fn by_key<Key: Ord, Id: Copy>(
     new: impl Iterator<Item = (Key, Id)>,
 ) -> Vec<Pair<Id>> {
     let old: Vec<(Key, Id)> = old.collect();
-    let mut positions: BTreeMap<&Key, usize> =
-        old.iter().zip(0..).map(|((key, _), at)| (key, at)).collect_btree();
+    let mut positions: BTreeMap<&Key, usize> = old.iter().zip(0..).map(|((key, _), at)| (key, at)).collect();
     let mut all: Vec<Pair<Id>> = Vec::new();
     for (key, id) in new {
         all.push((positions.remove(&key).map(|at| old[at].1), Some(id)));

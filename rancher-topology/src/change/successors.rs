@@ -6,7 +6,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ends::Matched;
-use crate::collections::CollectBTree as _;
 use crate::product::{named_or_recognised, stored_data, written_volumes};
 use crate::scalar::Image;
 use crate::topology::{NodeId, Service, ServiceId, Topology, TrafficTarget};
@@ -19,7 +18,7 @@ pub(super) fn successors(old: &Topology, new: &Topology, matched: &Matched) -> V
     if gone.is_empty() {
         return Vec::new();
     }
-    let nodes: BTreeMap<NodeId, NodeId> = super::kept(&matched.nodes).collect_btree();
+    let nodes: BTreeMap<NodeId, NodeId> = super::kept(&matched.nodes).collect();
     let added = matched.services.iter().filter_map(|(before, after)| after.filter(|_| before.is_none()));
     let mut candidates = Vec::new();
     for is in added.filter(|id| !new[*id].kind.is_tunnel()).map(|id| Traits::of(new, id)) {
@@ -67,7 +66,7 @@ impl<'t> Traits<'t> {
                 None => Image::of(&service.image).path(),
             },
             volumes: written_volumes(service).collect(),
-            clients: topology.services.iter().filter(is_client).map(|own| own.name.as_str()).collect_btree(),
+            clients: topology.services.iter().filter(is_client).map(|own| own.name.as_str()).collect(),
         }
     }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::ends::Matched;
 use super::{Ends, Example, Life, ListeningChange, TrafficChange};
-use crate::collections::CollectBTree as _;
 use crate::document::Provider;
 use crate::flow::ConnectionEndpoint;
 use crate::netfilter::Kind;
@@ -84,7 +83,7 @@ impl<'t> Joint<'t> {
         // The sources for each destination and effect.
         let mut received: BTreeMap<(usize, Effect), Vec<usize>> = BTreeMap::new();
         let (old, new) = (self.before.values(), self.after.values());
-        let positions: BTreeMap<&Passing, usize> = new.iter().zip(0..).collect_btree();
+        let positions: BTreeMap<&Passing, usize> = new.iter().zip(0..).collect();
         let unchanged: Vec<Option<usize>> = old.iter().map(|value| positions.get(value).copied()).collect();
         let cell = |matrix: &Matrix, from: Option<usize>, to: Option<usize>| {
             from.zip(to).map_or(0, |(from, to)| matrix.cell(from, to))
@@ -205,7 +204,7 @@ fn machines(matrix: &Matrix) -> BTreeMap<ConnectionEndpoint, usize> {
         ReachEndpoint::End(end) => Some((*end, at)),
         ReachEndpoint::Internet(_) | ReachEndpoint::Addresses(_) => None,
     })
-    .collect_btree()
+    .collect()
 }
 
 /// Returns the addresses that belong to no node in either topology.

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::ValueChange;
 use super::ends::{Matched, by_key};
-use crate::collections::CollectBTree as _;
 use crate::document::Scheme;
 use crate::policy::{Direction, RulePeer, SecurityPolicy};
 use crate::topology::{Listener, ListenerRule, LoadBalancer, Node, NodeId, Pool, SubnetId, Topology};
@@ -215,7 +214,7 @@ pub(super) fn load_balancers(old: &Topology, new: &Topology, matched: &Matched) 
             all.both("health check of", pair, |own| own.name.to_string(), check);
         }
         let targets = |own: Option<&LoadBalancer>| {
-            own.iter().flat_map(|own| &own.targets).copied().collect_btree::<BTreeSet<NodeId>>()
+            own.iter().flat_map(|own| &own.targets).copied().collect::<BTreeSet<NodeId>>()
         };
         let (had, has) = (targets(before), targets(after));
         for (old_node, new_node) in &matched.nodes {
@@ -329,7 +328,7 @@ fn peers_of_rules(kind: RuleKind, topology: &Topology, policy: &SecurityPolicy) 
         nets.dedup();
         (what, nets.join(", "))
     };
-    all.into_iter().map(sorted).collect_btree()
+    all.into_iter().map(sorted).collect()
 }
 
 /// The values of two topologies that differ.

@@ -117,7 +117,6 @@ pub use vpc::{Access, AwsLog, Nat, VpcEndpoint};
 pub use write::Layout;
 pub use written::WrittenKey;
 
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::Diagnostic;
 use crate::scalar::{Assertion, Key, Name, Text};
 
@@ -388,7 +387,7 @@ pub(crate) fn read_with_products(
     diagnostics.extend(errors);
     let uncorrected = diagnostics.clone();
     diagnostics.extend(unfolded.corrected);
-    diagnostics.order_by_key(|d| d.labels.first().map(|label| label.span));
+    diagnostics.sort_by_key(|d| d.labels.first().map(|label| label.span));
     let document = value.map(|own| Document { chosen, ..own }.with_details(tree));
     DetailedRead { read: Read { document, diagnostics, lost }, uncorrected }
 }

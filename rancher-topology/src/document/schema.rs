@@ -12,7 +12,6 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 
 use super::{ConfigFile, Document, Environment, Health, Host, Network, Probe, Restart, SecretFile};
-use crate::collections::CollectBTree as _;
 use crate::scalar::{Key, Name, Publish, Text, Traffic, Ulimit};
 
 /// A whole number in quotes, as templates and spreadsheets write it.
@@ -338,7 +337,7 @@ fn types(object: &Map<String, Value>) -> Vec<&str> {
 }
 
 fn also(object: &mut Map<String, Value>, kind: &str) {
-    let kinds: BTreeSet<&str> = types(object).into_iter().chain([kind]).collect_btree();
+    let kinds: BTreeSet<&str> = types(object).into_iter().chain([kind]).collect();
     let kinds = json!(kinds);
     object.insert("type".to_owned(), kinds);
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Failure;
-use crate::collections::CollectBTree as _;
 
 /// A family of failure sets that each cause an outage. A set combines one selection from every choice.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,8 +43,7 @@ pub(super) type Taken = (Vec<(usize, usize)>, bool);
 /// Interchangeable classes merge into one choice. If every swap of two members gives another known set, then every
 /// selection of k members is a known set.
 pub(super) fn written(all: &BTreeSet<Taken>, members: &[Vec<Vec<Failure>>]) -> Vec<Cut> {
-    let used: BTreeSet<usize> =
-        all.iter().flat_map(|(set, _)| set.iter().map(|(class, _)| *class)).collect_btree();
+    let used: BTreeSet<usize> = all.iter().flat_map(|(set, _)| set.iter().map(|(class, _)| *class)).collect();
     let mut groups: Vec<Vec<usize>> = Vec::new();
     for class in used {
         let joins = |group: &&mut Vec<usize>| exchangeable(all, members, group[0], class);
@@ -58,7 +56,7 @@ pub(super) fn written(all: &BTreeSet<Taken>, members: &[Vec<Vec<Failure>>]) -> V
         .iter()
         .enumerate()
         .flat_map(|(group, classes)| classes.iter().map(move |class| (*class, group)))
-        .collect_btree();
+        .collect();
     let grouped: BTreeSet<(Vec<(usize, usize)>, bool)> = all
         .iter()
         .map(|(set, certain)| {
@@ -68,7 +66,7 @@ pub(super) fn written(all: &BTreeSet<Taken>, members: &[Vec<Vec<Failure>>]) -> V
             }
             (counts.into_iter().collect(), *certain)
         })
-        .collect_btree();
+        .collect();
     let choice = |(group, count): &(usize, usize)| Choice {
         count: *count,
         of: groups[*group].iter().flat_map(|class| members[*class].iter().cloned()).collect(),

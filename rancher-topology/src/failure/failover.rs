@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::requirements::ProxyChoice;
 use super::{Failure, Outcome, Simulation, Thing};
-use crate::collections::CollectBTree as _;
 use crate::document::{ReplicationMode, Scheme};
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Route};
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceKind, Topology};
@@ -87,7 +86,7 @@ impl Simulation<'_> {
             .chain(cut_off.map(|stranded| stranded.service))
             .chain(waiting)
             .filter(|id| topology[*id].kind == ServiceKind::Declared && *topology[*id].active_passive)
-            .collect_btree();
+            .collect();
         let balancers = topology.virtual_balancers().filter(|(_, own)| loses_node(&own.nodes));
         services
             .into_iter()

@@ -37,7 +37,6 @@ pub use partition::{FailingProxy, Location, Partition, Split};
 pub use search::{Found, Search, Single, SmallestFailures, Subject};
 pub use writes::{Durability, Writes};
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::nearest;
 use crate::document::ProductReplication;
 use crate::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
@@ -217,7 +216,7 @@ impl<'t> Simulation<'t> {
             targets: topology
                 .load_balancers
                 .iter()
-                .map(|own| own.targets.iter().copied().collect_btree())
+                .map(|own| own.targets.iter().copied().collect())
                 .collect(),
             databases: topology.databases.iter().map(|own| Places::of(topology, own, zone_of)).collect(),
             has_visitors: topology
@@ -380,7 +379,7 @@ fn entries(topology: &Topology, graph: &FlowGraph, balancer: LoadBalancerId) -> 
             let (listen, forward) = (group.listen.port, group.forward.port);
             let flows =
                 graph.from(FlowEndpoint::LoadBalancer(balancer)).filter(|flow| flow.span == group.span);
-            let servers: BTreeSet<ServiceId> = flows.filter_map(|flow| behind(flow, forward)).collect_btree();
+            let servers: BTreeSet<ServiceId> = flows.filter_map(|flow| behind(flow, forward)).collect();
             let is_default = listener.default_group_position() == Some(position);
             let rule = listener.rules.iter().find(|rule| !is_default && rule.group == position);
             all.push(Entry {
@@ -389,7 +388,7 @@ fn entries(topology: &Topology, graph: &FlowGraph, balancer: LoadBalancerId) -> 
                 forward,
                 servers: servers.into_iter().collect(),
                 rule: rule.map(ListenerRule::condition),
-                targets: group.targets.iter().copied().collect_btree(),
+                targets: group.targets.iter().copied().collect(),
             });
         }
     }

@@ -9,7 +9,6 @@ use super::places::Fate;
 use super::search::Subject;
 use super::wiring::{Given, Wiring};
 use super::{Failure, Simulation, ZoneId};
-use crate::collections::CollectBTree as _;
 use crate::topology::{LoadBalancerId, NodeId, ServiceId};
 
 /// The kinds of failure to search.
@@ -98,7 +97,7 @@ impl<'s> Projection<'s> {
         }
         // A zone that contains only one node is equivalent to that node.
         let touched: BTreeSet<ZoneId> =
-            self.simulation.zone_ids().filter(|zone| self.touches(*zone)).collect_btree();
+            self.simulation.zone_ids().filter(|zone| self.touches(*zone)).collect();
         let alone =
             |zone: ZoneId| !touched.contains(&zone) && in_zone.get(&zone).is_some_and(|n| n.len() == 1);
         let of_its_own = |zone: ZoneId| {

@@ -15,7 +15,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Edit, Fix, Span};
 use crate::document::source::{Kind, NodeId, Tree, parse};
 use crate::document::words;
@@ -263,7 +262,7 @@ impl<'t> Editor<'t> {
                 .into_iter()
                 .map(|Range { start, end }| Replacement { span: Span { start, end }, text: String::new() }),
         );
-        all.order_by_key(|change| (change.span, change.text.is_empty(), outwards(&change.text)));
+        all.sort_by_key(|change| (change.span, change.text.is_empty(), outwards(&change.text)));
         let disjoint = all.windows(2).all(|pair| pair[0].span.end <= pair[1].span.start);
         disjoint.then_some(all)
     }
@@ -331,7 +330,7 @@ fn outwards(text: &str) -> (Reverse<usize>, bool) {
 
 /// Sorts ranges, and merges overlapping and adjacent ones.
 fn merged(mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
-    ranges.order_by_key(|range| (range.start, range.end));
+    ranges.sort_by_key(|range| (range.start, range.end));
     let mut all: Vec<Range<usize>> = Vec::new();
     for range in ranges {
         match all.last_mut() {

@@ -6,7 +6,6 @@ use petgraph::graph::DiGraph;
 
 use super::binding::{PortOwner, declared_of_nodes, services_at};
 use super::{Flow, FlowEndpoint, FlowGraph, Reason, Route, neighbours};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::document::{Scheme, Scope};
 use crate::scalar::{PortNumber, PortRange, Ports, Protocol, Publish};
@@ -135,7 +134,7 @@ impl FlowGraph {
             }
         }
         let checked: BTreeSet<_> =
-            balancer.target_groups().map(|own| (own.health_check.port, &own.targets)).collect_btree();
+            balancer.target_groups().map(|own| (own.health_check.port, &own.targets)).collect();
         for (port, targets) in checked {
             self.towards_targets(topology, id, targets, tcp(port), (Reason::HealthCheck, balancer.span));
         }
@@ -173,7 +172,7 @@ impl FlowGraph {
             let own: BTreeSet<PoolId> = declared_of_nodes(topology)
                 .filter(|(_, ports)| has_it(*ports))
                 .map(|(pool, _)| pool)
-                .collect_btree();
+                .collect();
             for pool in pools_of(topology, targets) {
                 let route = if own.contains(&pool) { Route::Direct } else { Route::Nowhere };
                 self.add(edge(FlowEndpoint::Pool(pool), socket, route));
@@ -339,7 +338,7 @@ fn route(
 
 /// Returns whether the client uses the host network of a node that runs the server, and so can reach its loopback.
 fn shares_host_loopback(topology: &Topology, client: FlowEndpoint, server: ServiceId) -> bool {
-    let nodes: BTreeSet<NodeId> = topology[server].placement.iter().copied().collect_btree();
+    let nodes: BTreeSet<NodeId> = topology[server].placement.iter().copied().collect();
     match client {
         FlowEndpoint::Pool(pool) => topology[pool].nodes.iter().any(|node| nodes.contains(node)),
         FlowEndpoint::Service(client) => {

@@ -22,7 +22,6 @@ pub use expand::{Connection, ConnectionEndpoint, Hop, HopKind};
 pub(crate) use expand::{connection, ends};
 pub(crate) use neighbours::resolves;
 
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::Span;
 use crate::document::Scope;
 use crate::scalar::{PortRange, Ports};
@@ -196,7 +195,7 @@ impl FlowGraph {
     pub fn from(&self, endpoint: FlowEndpoint) -> impl Iterator<Item = &Flow> {
         let mut flows: Vec<_> =
             self.vertices.get(&endpoint).into_iter().flat_map(|v| self.graph.edges(*v)).collect();
-        flows.order_by_key(petgraph::visit::EdgeRef::id);
+        flows.sort_by_key(petgraph::visit::EdgeRef::id);
         flows.into_iter().map(|edge| edge.weight())
     }
 
@@ -209,7 +208,7 @@ impl FlowGraph {
             .into_iter()
             .flat_map(|v| self.graph.edges_directed(*v, incoming))
             .collect();
-        flows.order_by_key(petgraph::visit::EdgeRef::id);
+        flows.sort_by_key(petgraph::visit::EdgeRef::id);
         flows.into_iter().map(|edge| edge.weight())
     }
 

@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Flow, FlowEndpoint, FlowGraph, Route};
-use crate::collections::CollectBTree as _;
 use crate::document::Scope;
 use crate::scalar::{PortRange, Protocol};
 use crate::topology::{NodeId, Service, ServiceId, ServiceKind, ServiceNetwork, Topology};
@@ -90,7 +89,7 @@ fn comes_from_outside(topology: &Topology, flow: &Flow, server: ServiceId) -> bo
         FlowEndpoint::Pool(id) => &topology[id].nodes,
         _ => return true,
     };
-    let nodes = |all: &[NodeId]| all.iter().copied().collect_btree::<BTreeSet<_>>();
+    let nodes = |all: &[NodeId]| all.iter().copied().collect::<BTreeSet<_>>();
     // Where each client has a server beside it and each server a client, they can use the node's loopback address.
     flow.scope == Scope::OtherNodes
         || flow.scope != Scope::OwnNode && nodes(clients) != nodes(&topology[server].placement)

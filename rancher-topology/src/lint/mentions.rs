@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::collections::CollectBTree as _;
 use crate::flow::FlowEndpoint;
 use crate::topology::{EnvironmentValue, ServiceId, Topology};
 use crate::wording::words;
@@ -14,7 +13,7 @@ pub(crate) fn mentions(topology: &Topology) -> BTreeMap<ServiceId, BTreeSet<Flow
     let services = topology.service_ids().map(|id| (topology[id].name.as_str(), FlowEndpoint::Service(id)));
     let databases =
         topology.database_ids().map(|id| (topology[id].name.as_str(), FlowEndpoint::Database(id)));
-    let servers: BTreeMap<&str, FlowEndpoint> = services.chain(databases).collect_btree();
+    let servers: BTreeMap<&str, FlowEndpoint> = services.chain(databases).collect();
     let mentioned = |id: ServiceId| {
         let service = &topology[id];
         let variables = service.environment.iter().filter_map(|(_, value)| match value {
@@ -30,8 +29,8 @@ pub(crate) fn mentions(topology: &Topology) -> BTreeMap<ServiceId, BTreeSet<Flow
                 .map(FlowEndpoint::Service)
                 .or_else(|| servers.get(word).copied())
         };
-        let all: BTreeSet<FlowEndpoint> = words.filter_map(server).collect_btree();
+        let all: BTreeSet<FlowEndpoint> = words.filter_map(server).collect();
         (!all.is_empty()).then_some((id, all))
     };
-    topology.service_ids().filter_map(mentioned).collect_btree()
+    topology.service_ids().filter_map(mentioned).collect()
 }

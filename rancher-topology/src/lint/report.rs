@@ -6,7 +6,6 @@ use std::sync::OnceLock;
 use serde::Serialize;
 
 use super::{Lint, Unchecked};
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::document::KeyPath;
 use crate::document::source::{self, Tree};
@@ -77,7 +76,7 @@ impl Report {
         let errors = topology.read_sources(read);
         if !errors.is_empty() {
             self.findings.extend(errors);
-            self.findings.order_by_key(|finding| finding.labels.first().map(|label| label.span));
+            self.findings.sort_by_key(|finding| finding.labels.first().map(|label| label.span));
             (self.topology, self.flows, self.policy) = (None, None, None);
         }
     }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::{IpNet, Ipv4Net};
 
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Scheme;
 use crate::flow::{FlowEndpoint, FlowGraph, Wire};
 use crate::scalar::{Name, Peer, Ports, Text, Traffic};
@@ -239,7 +238,7 @@ impl SecurityPolicy {
             (vec![Vec::new(); self.groups.len()], vec![Vec::new(); self.groups.len()]);
         for wire in wires {
             let senders: BTreeSet<GroupRef> =
-                wire.from.iter().filter_map(|from| self.left_to_flows(topology, *from)).collect_btree();
+                wire.from.iter().filter_map(|from| self.left_to_flows(topology, *from)).collect();
             for (peer, purpose) in self.peers(topology, &wire.to, |to| public(topology, to)) {
                 for group in &senders {
                     outbound[group.0].push((ports(wire), peer, purpose.clone()));
@@ -322,7 +321,7 @@ fn external_traffic(topology: &Topology, pool: PoolId) -> [BTreeSet<(&Name, Opti
     });
     let outbound =
         topology[pool].traffic_to.iter().filter(|own| matches!(own.to, TrafficTarget::External(_)));
-    [inbound.collect_btree(), outbound.map(|traffic| (&traffic.word, traffic.ports)).collect_btree()]
+    [inbound.collect(), outbound.map(|traffic| (&traffic.word, traffic.ports)).collect()]
 }
 
 impl Member {
@@ -377,7 +376,7 @@ fn purpose(topology: &Topology, other: FlowEndpoint) -> Option<Text> {
 
 /// Sorts rules by traffic and peer, and removes duplicates.
 fn merged(mut rules: Vec<(Traffic, RulePeer, Option<Text>)>) -> Vec<EffectiveRule> {
-    rules.order_by_key(|a| (a.0, a.1));
+    rules.sort_by_key(|a| (a.0, a.1));
     rules.dedup_by(|a, b| (a.0, a.1) == (b.0, b.1));
     rules
         .into_iter()

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use ipnet::Ipv4Net;
 
 use super::{EffectiveRule, Endpoints, Member, RulePeer, SecurityPolicy, Side, Unfixed};
-use crate::collections::CollectBTree as _;
 use crate::flow::FlowEndpoint;
 use crate::scalar::Traffic;
 use crate::topology::{LoadBalancerId, Origin, ServiceKind, Topology};
@@ -37,7 +36,7 @@ impl SecurityPolicy {
                 })
             });
             let groups: BTreeSet<_> =
-                nodes().filter_map(|node| self.group_of(FlowEndpoint::Pool(node.pool))).collect_btree();
+                nodes().filter_map(|node| self.group_of(FlowEndpoint::Pool(node.pool))).collect();
             for group in groups {
                 let Some(stated) = topology.groups.get(group.0) else { continue };
                 self.groups[group.0].inbound.extend(rules.clone());

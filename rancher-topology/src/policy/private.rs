@@ -1,7 +1,6 @@
 //! Ports that the internet must not reach.
 
 use super::Member;
-use crate::collections::OrderByKey as _;
 use crate::document::{PortRisk, Product, ProductPort};
 use crate::flow::{PortBinding, PortOwner, services_at};
 use crate::product::{named_or_recognised, recognisable};
@@ -37,7 +36,7 @@ pub(crate) fn among(ports: Ports) -> impl Iterator<Item = Private<'static>> {
     let remote_access =
         remote_access.map(|(port, what)| (*port, Private { what, danger: danger(PortRisk::Management) }));
     let mut all: Vec<(u16, Private<'static>)> = remote_access.chain(of_products(ports)).collect();
-    all.order_by_key(|(port, _)| *port);
+    all.sort_by_key(|(port, _)| *port);
     all.into_iter().map(|(_, private)| private)
 }
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::{Member, SecurityPolicy};
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::Topology;
 
@@ -14,16 +13,13 @@ impl SecurityPolicy {
     /// and none belongs to a present group.
     #[must_use]
     pub fn former_names(&self, topology: &Topology) -> Vec<Vec<Name>> {
-        let stated: BTreeSet<&Name> = topology
-            .groups
-            .iter()
-            .flat_map(|group| group.renamed_from.iter().chain([&group.name]))
-            .collect_btree();
+        let stated: BTreeSet<&Name> =
+            topology.groups.iter().flat_map(|group| group.renamed_from.iter().chain([&group.name])).collect();
         let default_name = |member: &Name| {
             let numbered = (2..=stated.len() + 1).map(|number| member.numbered('-', number));
             std::iter::once(member.clone()).chain(numbered).find(|name| !stated.contains(name))
         };
-        let mut taken: BTreeSet<Name> = self.groups.iter().map(|group| group.name.clone()).collect_btree();
+        let mut taken: BTreeSet<Name> = self.groups.iter().map(|group| group.name.clone()).collect();
         let mut all = Vec::new();
         for (position, group) in self.groups.iter().enumerate() {
             let mut names = if let Some(stated) = topology.groups.get(position) {

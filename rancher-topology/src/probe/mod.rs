@@ -9,7 +9,6 @@ pub mod containers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::collections::CollectBTree as _;
 use crate::flow::{
     ConnectionEndpoint, Flow, FlowEndpoint, FlowGraph, FlowId, HopKind, PortOwner, Route, connection, ends,
     services_at,
@@ -184,7 +183,7 @@ impl Probes {
         let balancers = topology.haproxies().map(|(id, _)| FlowEndpoint::LoadBalancer(id));
         let clients = services.chain(balancers).chain([FlowEndpoint::Pool(topology[node].pool)]);
         let positions: BTreeSet<&usize> =
-            clients.filter_map(|client| self.clients.get(&client)).flatten().collect_btree();
+            clients.filter_map(|client| self.clients.get(&client)).flatten().collect();
         let own: Vec<(&Flow, ConnectionEndpoint, &Vec<ConnectionEndpoint>)> = positions
             .into_iter()
             .map(|position| &self.flows[*position])

@@ -4,17 +4,16 @@ use std::collections::BTreeSet;
 
 use super::announced::inner_port;
 use super::named_or_recognised;
-use crate::collections::CollectBTree as _;
 use crate::scalar::{Duration, Protocol};
 use crate::topology::{LoadBalancer, ServiceId, TargetGroup, Topology};
 
 /// Returns the services that get the connections of a target group, each with its own port.
 pub(crate) fn behind(topology: &Topology, group: &TargetGroup) -> BTreeSet<(ServiceId, u16)> {
     let instances = group.targets.iter().flat_map(|node| topology.instances_on(*node));
-    let services: BTreeSet<ServiceId> = instances.map(|one| topology[*one].service).collect_btree();
+    let services: BTreeSet<ServiceId> = instances.map(|one| topology[*one].service).collect();
     let is_tcp = group.forward.protocol.transports().contains(&Protocol::Tcp);
     let served = |id: ServiceId| Some((id, inner_port(&topology[id], group.forward.port)?));
-    services.into_iter().filter(|_| is_tcp).filter_map(served).collect_btree()
+    services.into_iter().filter(|_| is_tcp).filter_map(served).collect()
 }
 
 /// Returns the services behind a load balancer whose sessions stay idle for long, each with that time.

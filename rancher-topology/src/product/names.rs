@@ -6,7 +6,6 @@ use std::net::Ipv4Addr;
 use super::Needs;
 use super::announced::host_and_port;
 use super::configuration::{Configuration, items};
-use crate::collections::CollectBTree as _;
 use crate::document::Provider;
 use crate::topology::{EnvironmentValue, Service, ServiceId, Topology};
 
@@ -73,7 +72,7 @@ impl<'t> HostNames<'t> {
             names.clear();
         }
         let with_address = |name: String| (*self.addresses.get(&name)?).map(|address| (name, address));
-        let mut all: BTreeMap<String, Ipv4Addr> = names.into_iter().filter_map(with_address).collect_btree();
+        let mut all: BTreeMap<String, Ipv4Addr> = names.into_iter().filter_map(with_address).collect();
         for (name, _) in &owner.options.extra_hosts {
             all.remove(name);
         }

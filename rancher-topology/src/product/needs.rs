@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::Server;
 use super::configuration::{Configuration, has_hidden_settings};
-use crate::collections::CollectBTree as _;
 use crate::document::{Product, ProductCheck, ProductLimit, ProductPeers, ProductReady, Spanned};
 use crate::scalar::{FileOwner, Name, Text};
 use crate::topology::{NodeId, Service, ServiceId, Topology};
@@ -53,7 +52,7 @@ impl<'t> Needs<'t> {
 
     /// Returns the nodes of the cluster.
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
-        self.members().iter().flat_map(|id| &self.topology[*id].placement).copied().collect_btree()
+        self.members().iter().flat_map(|id| &self.topology[*id].placement).copied().collect()
     }
 
     /// Returns whether the cluster has members on several nodes.

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Reach;
 use super::answer::{Alike, Cause, HopKind, Pairs, ReachEndpoint, Via, Way};
 use super::path::Asked;
-use crate::collections::CollectBTree as _;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::{DirectRouting, GroupRef, Member, RuleRef, Verdict};
 use crate::scalar::Ports;
@@ -67,12 +66,10 @@ impl Reach<'_> {
     ) -> Vec<Alike> {
         let networks = self.gates.networks();
         let nodes: BTreeSet<NodeId> =
-            clients.iter().chain(&servers).filter_map(|end| self.node(end)).collect_btree();
+            clients.iter().chain(&servers).filter_map(|end| self.node(end)).collect();
         let relevant = self.relevant(clients.iter().chain(&servers));
-        let likeness: BTreeMap<NodeId, Likeness> = nodes
-            .into_iter()
-            .map(|node| (node, self.likeness(node, &networks, relevant.as_ref())))
-            .collect_btree();
+        let likeness: BTreeMap<NodeId, Likeness> =
+            nodes.into_iter().map(|node| (node, self.likeness(node, &networks, relevant.as_ref()))).collect();
         let to = self.classes(servers.clone(), &likeness);
         let ways = |client: &ReachEndpoint, server: &ReachEndpoint| self.ways_on_each(client, server, asked);
         let clients = clients.into_iter().flat_map(|client| {

@@ -6,7 +6,6 @@ use super::answer::{ReachEndpoint, Refusal, Via, Way};
 use super::enforcement::Enforcement;
 use super::path::{Path, Question, covers};
 use super::{Reach, ports_of};
-use crate::collections::OrderByKey as _;
 use crate::flow::{ConnectionEndpoint, Flow, ends};
 use crate::policy::{Direction, Endpoints};
 use crate::scalar::Ports;
@@ -41,7 +40,7 @@ impl ReachEndpoint {
             Self::Internet(own) | Self::Addresses(own) => {
                 let of = |id: &ExternalId| Endpoints::from(&topology[*id]);
                 let mut all: Vec<_> = topology.external_ids().filter(|id| own.is_subset(&of(id))).collect();
-                all.order_by_key(|id| of(id).count_v4());
+                all.sort_by_key(|id| of(id).count_v4());
                 all
             }
         }

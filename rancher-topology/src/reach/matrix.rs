@@ -12,7 +12,6 @@ use ipnet::IpNet;
 
 use super::Reach;
 use super::answer::ReachEndpoint;
-use crate::collections::CollectBTree as _;
 use crate::flow::{ConnectionEndpoint, PortOwner};
 use crate::packet::Intervals;
 use crate::policy::{Endpoints, HostTraffic, Member, Passing, Services, Verdict};
@@ -215,7 +214,7 @@ impl Reach<'_> {
     ) -> (Vec<Passing>, Vec<Vec<usize>>) {
         let topology = self.topology;
         let forwarding: BTreeSet<NodeId> =
-            topology.haproxies().flat_map(|(_, own)| own.nodes.iter().copied()).collect_btree();
+            topology.haproxies().flat_map(|(_, own)| own.nodes.iter().copied()).collect();
         // The nodes of a load balancer ignore their outbound rules for its targets.
         let nodes = classes
             .iter()

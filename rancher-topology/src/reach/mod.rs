@@ -40,7 +40,6 @@ pub use matrix::{Class, Listening, Matrix, Opening, Owner};
 
 use path::Asked;
 
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{ConnectionEndpoint, FlowGraph, PortBinding, PortOwner, declared_of_nodes, services_at};
 use crate::policy::containers::AddressClasses;
 use crate::policy::{
@@ -104,7 +103,7 @@ impl<'t> Reach<'t> {
             .load_balancers
             .iter()
             .flat_map(LoadBalancer::target_groups)
-            .map(|own| own.targets.iter().copied().collect_btree());
+            .map(|own| own.targets.iter().copied().collect());
         let gates = Gates::of(topology, policy);
         Self {
             topology,
@@ -271,7 +270,7 @@ impl<'t> Reach<'t> {
             .chain(all.of_pools.get(&topology[node].pool).into_iter().flatten())
             .filter_map(|answer| part(answer, ports))
             .collect();
-        found.order_by_key(|answer| answer.ports);
+        found.sort_by_key(|answer| answer.ports);
         found
     }
 

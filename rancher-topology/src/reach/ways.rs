@@ -5,7 +5,6 @@ use std::net::Ipv4Addr;
 use super::Reach;
 use super::answer::{Cause, Change, Hop, HopKind, ReachEndpoint, Refusal, Via, Way};
 use super::path::{Path, Question, covers, hop, nothing_listens, single};
-use crate::collections::OrderByKey as _;
 use crate::flow::{ConnectionEndpoint, FlowEndpoint, PortOwner};
 use crate::policy::{DirectRouting, Endpoints, Member};
 use crate::scalar::{PortRange, Ports, Protocol, Publish};
@@ -62,7 +61,7 @@ impl Reach<'_> {
         };
         // For a private site, the useful answer is its `clients`, and not a rule that would open its host port.
         let lacks_client = |way: &Way| way.refusals().any(|refusal| refusal.cause == Cause::NotAmongClients);
-        ways.order_by_key(|way| {
+        ways.sort_by_key(|way| {
             (way.verdict, way.refusals().count(), !lacks_client(way), way.unenforced().count())
         });
         ways

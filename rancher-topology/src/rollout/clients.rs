@@ -9,7 +9,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::plan::containers_on;
-use crate::collections::CollectBTree as _;
 use crate::document::Scope;
 use crate::lint::implied::named_hosts;
 use crate::scalar::Name;
@@ -78,7 +77,7 @@ pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
         remote.contains(&(*id, server)) || declared_servers(&topology[*id]).contains(&server) || is_local(*id)
     };
     let mut users: BTreeSet<ServiceId> =
-        topology.service_ids().filter(|id| *id != server).filter(is_user).collect_btree();
+        topology.service_ids().filter(|id| *id != server).filter(is_user).collect();
     for node in &own.placement {
         users.extend(topology.data_sharers(server, *node, &folders).iter().map(|user| user.service));
     }
@@ -110,7 +109,7 @@ pub(super) fn declared_servers(client: &Service) -> BTreeSet<ServiceId> {
         Dependency::Services(ids) => Some(ids),
         _ => None,
     });
-    traffic.chain(required).flatten().chain(&client.after).copied().collect_btree()
+    traffic.chain(required).flatten().chain(&client.after).copied().collect()
 }
 
 /// Returns the other containers of a node that restart if those in `restarted` get other addresses, sorted. A client

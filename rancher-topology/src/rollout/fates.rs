@@ -7,7 +7,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::collections::CollectBTree as _;
 use crate::product::{Server, stored_data};
 use crate::topology::{Membership, NodeId, ServiceId, Topology};
 
@@ -157,9 +156,8 @@ struct Wanted<'a> {
 
 impl<'a> Wanted<'a> {
     fn of(new: &'a Topology, was: &BTreeSet<Line<'_>>) -> Self {
-        let ran: BTreeSet<(&str, &str)> =
-            was.iter().map(|(node, service, _)| (*node, *service)).collect_btree();
-        let services = new.service_ids().map(|id| (new[id].name.as_str(), id)).collect_btree();
+        let ran: BTreeSet<(&str, &str)> = was.iter().map(|(node, service, _)| (*node, *service)).collect();
+        let services = new.service_ids().map(|id| (new[id].name.as_str(), id)).collect();
         let mut all = Self { services, ..Self::default() };
         for node in new.node_ids() {
             for service in services_on(new, node) {
@@ -187,7 +185,7 @@ impl<'a> Wanted<'a> {
 }
 
 pub(crate) fn services_on(topology: &Topology, node: NodeId) -> BTreeSet<ServiceId> {
-    topology.instances_on(node).iter().map(|one| topology[*one].service).collect_btree()
+    topology.instances_on(node).iter().map(|one| topology[*one].service).collect()
 }
 
 /// Pairs each empty folder with one that is left, by its position in `left`.
@@ -198,9 +196,9 @@ fn copies(
     was: &BTreeSet<Line<'_>>,
     wanted: &Wanted<'_>,
 ) -> BTreeMap<usize, (NodeId, ServiceId)> {
-    let had_data: BTreeSet<&str> = was.iter().map(|(_, service, _)| *service).collect_btree();
-    let has_data: BTreeSet<&str> = wanted.paths.iter().map(|(service, _)| *service).collect_btree();
-    let filled: BTreeSet<(&str, &str)> = was.iter().map(|(node, _, path)| (*node, *path)).collect_btree();
+    let had_data: BTreeSet<&str> = was.iter().map(|(_, service, _)| *service).collect();
+    let has_data: BTreeSet<&str> = wanted.paths.iter().map(|(service, _)| *service).collect();
+    let filled: BTreeSet<(&str, &str)> = was.iter().map(|(node, _, path)| (*node, *path)).collect();
     // The key has no service for a folder that any new service can take.
     let mut sources: BTreeMap<(Option<&str>, &str), VecDeque<usize>> = BTreeMap::new();
     for (position, folder) in left.iter().enumerate() {
@@ -244,7 +242,7 @@ fn replicated<'f>(
             .is_some_and(|nodes| (is_asked || nodes.len() == 1) && !nodes.contains(&*folder.node))
     };
     let mut names: BTreeSet<&str> =
-        in_place.iter().filter(has_other_member).map(|folder| &*folder.service).collect_btree();
+        in_place.iter().filter(has_other_member).map(|folder| &*folder.service).collect();
     names.retain(|name| wanted.services.get(name).is_some_and(|id| replicates(new, *id)));
     names
 }

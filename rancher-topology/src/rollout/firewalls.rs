@@ -9,7 +9,6 @@ use ipnet::Ipv4Net;
 use super::interruptions::{Interruption, Reason};
 use super::timeline::{Period, Timeline};
 use crate::change::{Moves, kept};
-use crate::collections::CollectBTree as _;
 use crate::document::Provider;
 use crate::failure::Thing;
 use crate::flow::{FlowEndpoint, FlowGraph};
@@ -23,13 +22,13 @@ pub(super) fn blocked(timeline: &Timeline<'_>, moves: &Moves, known: &[Interrupt
     let flows = FlowGraph::of(old);
     let before = host_policies(old, &SecurityPolicy::of(old, &flows));
     let after = host_policies(new, &SecurityPolicy::of(new, &FlowGraph::of(new)));
-    let nodes: BTreeMap<NodeId, NodeId> = kept(&moves.nodes).collect_btree();
-    let services: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect_btree();
+    let nodes: BTreeMap<NodeId, NodeId> = kept(&moves.nodes).collect();
+    let services: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect();
     let other_ports = known.iter().filter_map(|one| match one.reason {
         Reason::PortChanges(server) => Some((one.thing, server)),
         _ => None,
     });
-    let other_ports: BTreeSet<(Thing, ServiceId)> = other_ports.collect_btree();
+    let other_ports: BTreeSet<(Thing, ServiceId)> = other_ports.collect();
     // Security groups have the new rules from the apply on.
     let closing_time =
         |node| if *new.network.provider == Provider::Aws { Some(0) } else { timeline.updated(node) };

@@ -14,7 +14,6 @@ use super::shared_data::{DataCopy, stopped_for_copies};
 use super::timeline::Timeline;
 use super::unchecked::{Unchecked, kept_behind_new_rules, left_groups};
 use crate::change::{DataRisk, Moves, kept};
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Quorum;
 use crate::failure::{Cause, Failure, Simulation, Thing};
 use crate::product::{members_needed, named_or_recognised, replication};
@@ -175,7 +174,7 @@ pub(super) fn interruptions(
     possible.retain(|one| !all.iter().any(|known| covers(known, one)));
     all.extend(changed_ports(old, new, moves, steps));
     all.extend(changed_addresses(old, new));
-    let renamed = replaced(old, new, moves, &old_nodes(moves)).into_values().collect_btree();
+    let renamed = replaced(old, new, moves, &old_nodes(moves)).into_values().collect();
     all.extend(rolling_restarts(new, steps, &renamed, &all));
     all.extend(failovers(old, moves, steps, &all));
     all.extend(changed_voters(old, new, moves));
@@ -192,7 +191,7 @@ pub(super) fn interruptions(
     // An agent of Kubernetes serves only its own node, and its pods run on during a restart.
     let agent = new.kubernetes.as_ref().and_then(|own| own.agent_service).map(Thing::Service);
     all.retain(|one| Some(one.thing) != agent || !matches!(one.reason, Reason::TooFew { .. }));
-    all.order_by_key(|one| (!one.reason.is_certain(), one.steps));
+    all.sort_by_key(|one| (!one.reason.is_certain(), one.steps));
     (all, unchecked)
 }
 
@@ -207,7 +206,7 @@ fn lacks_requirement(new: &Topology, one: &Interruption) -> bool {
 
 /// Maps the nodes of the new topology to the same nodes in the old one.
 pub(super) fn old_nodes(moves: &Moves) -> BTreeMap<NodeId, NodeId> {
-    moves.nodes.iter().filter_map(|(old, new)| new.zip(*old)).collect_btree()
+    moves.nodes.iter().filter_map(|(old, new)| new.zip(*old)).collect()
 }
 
 /// Services with too few running instances during or after a step, and the services that can have too few.
@@ -218,11 +217,11 @@ fn direct(
     steps: &[Step],
 ) -> (Vec<Interruption>, Vec<Interruption>) {
     let nodes = old_nodes(moves);
-    let mut same: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect_btree();
+    let mut same: BTreeMap<ServiceId, ServiceId> = kept(&moves.services).collect();
     same.extend(replaced(old, new, moves, &nodes));
     // The instances that run, by service of the new topology.
     let mut running: BTreeMap<ServiceId, usize> =
-        same.iter().map(|(before, after)| (*after, old[*before].placement.len())).collect_btree();
+        same.iter().map(|(before, after)| (*after, old[*before].placement.len())).collect();
     let (mut all, mut possible) = (Vec::<Interruption>::new(), Vec::new());
     // Of a service that does not run after a step, the position of its interruption.
     let mut away: BTreeMap<ServiceId, usize> = BTreeMap::new();
@@ -255,7 +254,7 @@ fn direct(
             count(old, names, &known)
                 .into_iter()
                 .filter_map(|(id, count)| Some((*same.get(&id)?, count)))
-                .collect_btree()
+                .collect()
         };
         let of_new = |names: &[Name]| {
             let known = after.map_or_default(|node| containers_on(new, node));
@@ -472,7 +471,7 @@ fn rolling_restarts(
             *nodes += 1;
         }
     }
-    let known: BTreeSet<Thing> = known.iter().map(|one| one.thing).collect_btree();
+    let known: BTreeSet<Thing> = known.iter().map(|one| one.thing).collect();
     let warnings = replaced.iter().filter_map(|(&id, &(first, last, _))| {
         let warning = named_or_recognised(new, id)?.restart_warning.as_ref()?;
         let reason = Reason::RestartWarning(warning.as_str().to_owned());

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
 use super::dependencies::dependencies;
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{Dependency, NodeId, Service, ServiceId, Topology, TrafficTarget};
 
@@ -168,8 +167,7 @@ pub fn turns(
     mut later: Vec<NodeUpdate>,
     mut due: BTreeMap<ServiceId, Vec<NodeId>>,
 ) -> Vec<Turn> {
-    let servers: BTreeMap<_, _> =
-        due.keys().map(|job| (*job, servers_of_job(topology, *job))).collect_btree();
+    let servers: BTreeMap<_, _> = due.keys().map(|job| (*job, servers_of_job(topology, *job))).collect();
     let mut all = Vec::new();
     loop {
         let waits = |id: &ServiceId| topology[*id].awaits.iter().any(|job| due.contains_key(job));

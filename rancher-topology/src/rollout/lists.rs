@@ -8,14 +8,13 @@ use super::interruptions::{Interruption, Reason};
 use super::timeline::{Period, Servers, Timeline};
 use super::unchecked::Unchecked;
 use crate::change::{Moves, kept};
-use crate::collections::CollectBTree as _;
 use crate::document::OnChange;
 use crate::failure::{Entry, Simulation, Thing};
 use crate::flow::services_on_port;
 use crate::topology::{LoadBalancerId, NodeId, Topology};
 
 fn addresses<'n>(topology: &Topology, nodes: impl IntoIterator<Item = &'n NodeId>) -> BTreeSet<Ipv4Addr> {
-    nodes.into_iter().map(|node| topology[*node].address).collect_btree()
+    nodes.into_iter().map(|node| topology[*node].address).collect()
 }
 
 /// Returns the period from the first to the last one.
@@ -107,14 +106,14 @@ pub(super) fn member_lists(timeline: &Timeline<'_>, moves: &Moves) -> (Vec<Inter
 pub(super) fn targets(timeline: &Timeline<'_>, moves: &Moves, known: &[Interruption]) -> Vec<Interruption> {
     let Timeline { old, new, end, .. } = *timeline;
     let earlier: BTreeMap<LoadBalancerId, LoadBalancerId> =
-        kept(&moves.load_balancers).map(|(before, after)| (after, before)).collect_btree();
+        kept(&moves.load_balancers).map(|(before, after)| (after, before)).collect();
     if earlier.is_empty() {
         return Vec::new();
     }
     let (before, after) = (Simulation::of(old), Simulation::of(new));
     let entries = before.entry_ids().map(|id| before.entry(id));
     let entries: BTreeMap<_, &Entry> =
-        entries.map(|own| ((own.balancer, own.listen, &own.rule), own)).collect_btree();
+        entries.map(|own| ((own.balancer, own.listen, &own.rule), own)).collect();
     let mut reported: BTreeMap<Thing, Vec<(usize, usize)>> = BTreeMap::new();
     for one in known {
         reported.entry(one.thing).or_default().extend(one.steps);

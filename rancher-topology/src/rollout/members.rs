@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::interruptions::{Interruption, Reason, old_nodes};
 use super::plan::{Action, Step, containers_on};
 use crate::change::{Moves, kept};
-use crate::collections::CollectBTree as _;
 use crate::document::Quorum;
 use crate::failure::Thing;
 use crate::topology::{Service, ServiceId, ServiceKind, Topology};
@@ -41,7 +40,7 @@ fn quorums(old: &Topology, new: &Topology, moves: &Moves) -> impl Iterator<Item 
     kept(&moves.services).filter(|(_, id)| *new[*id].quorum == Quorum::Majority).map(
         move |(before, after)| {
             let [was, is] = [(old, before), (new, after)].map(|(topology, id)| -> BTreeSet<_> {
-                topology[id].placement.iter().map(|node| topology[*node].address).collect_btree()
+                topology[id].placement.iter().map(|node| topology[*node].address).collect()
             });
             (after, is.difference(&was).count(), was.difference(&is).count())
         },
@@ -63,7 +62,7 @@ pub(super) fn failovers(
         .filter(|(was, is)| {
             *old[*was].active_passive && old[*was].kind != ServiceKind::Balancer && !is_known(*is)
         })
-        .collect_btree();
+        .collect();
     let nodes = old_nodes(moves);
     let mut all: BTreeMap<ServiceId, (usize, usize)> = BTreeMap::new();
     for (position, step) in steps.iter().enumerate() {

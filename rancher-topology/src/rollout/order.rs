@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::dependencies::dependencies;
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::cycles::cycles;
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -65,7 +64,7 @@ pub(super) fn agents_last(topology: &Topology, all: &mut [NodeId]) {
         }
     }
     let mut members: Vec<NodeId> = all.iter().copied().filter(|node| is_server.contains_key(node)).collect();
-    members.order_by_key(|node| !is_server[node]);
+    members.sort_by_key(|node| !is_server[node]);
     let places = all.iter_mut().filter(|node| is_server.contains_key(node));
     places.zip(members).for_each(|(place, member)| *place = member);
 }
@@ -90,7 +89,7 @@ struct Alike {
 
 fn alike(topology: &Topology, dependencies: &BTreeSet<(ServiceId, ServiceId)>) -> Vec<Alike> {
     let connected: BTreeSet<ServiceId> =
-        dependencies.iter().flat_map(|(client, server)| [*client, *server]).collect_btree();
+        dependencies.iter().flat_map(|(client, server)| [*client, *server]).collect();
     let mut services = vec![BTreeSet::new(); topology.nodes.len()];
     let mut active = vec![BTreeSet::new(); topology.nodes.len()];
     for id in topology.service_ids().filter(|id| connected.contains(id) || *topology[*id].active_passive) {

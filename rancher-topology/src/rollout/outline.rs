@@ -12,7 +12,6 @@ use super::shared_data::DataCopy;
 use super::stand_ins::shared_port;
 use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, Unchecked, earlier_nodes};
 use crate::change::Moves;
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -69,7 +68,7 @@ impl<'t> Outline<'t> {
             ..self.staying(node, &before, &change.services)
         };
         let kept = before.iter().filter(|name| !containers.removed.contains(name));
-        self.present.insert(node, kept.chain(&containers.created).cloned().collect_btree());
+        self.present.insert(node, kept.chain(&containers.created).cloned().collect());
         let firewall = change.firewall && matches!(action, Action::Update(_));
         self.steps.push(Step { action, containers, firewall, held });
     }
@@ -164,7 +163,7 @@ impl<'t> Outline<'t> {
 }
 
 fn names_on(topology: &Topology, node: NodeId) -> BTreeSet<Name> {
-    containers_on(topology, node).into_keys().collect_btree()
+    containers_on(topology, node).into_keys().collect()
 }
 
 /// Returns the services whose new members get the data from the other members.
@@ -173,5 +172,5 @@ fn replicated(fates: &[(Folder, Fate)]) -> Vec<ServiceId> {
         Fate::Replicated { service, .. } => Some(*service),
         _ => None,
     });
-    services.collect_btree::<BTreeSet<_>>().into_iter().collect()
+    services.collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Fate, Folder, Interruption, JobRun, Unchecked};
 use crate::change::resources::lost_machines;
 use crate::change::{DataChange, Moves};
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{InstanceId, NodeId, ServiceId, StartedBy, Topology};
 
@@ -121,10 +120,7 @@ impl Plan {
 pub fn earlier_nodes(old: &Topology, new: &Topology) -> BTreeMap<NodeId, NodeId> {
     let pairs = Moves::between(old, new).nodes;
     let lost = lost_machines(old, new);
-    pairs
-        .into_iter()
-        .filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?)))
-        .collect_btree()
+    pairs.into_iter().filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?))).collect()
 }
 
 /// The containers of a node that its installer starts.
@@ -134,7 +130,7 @@ pub(super) fn containers_on(topology: &Topology, node: NodeId) -> BTreeMap<Name,
         .iter()
         .copied()
         .filter(|id| is_installed(topology, topology[*id].service));
-    own.map(|id| (topology.container_name(id), id)).collect_btree()
+    own.map(|id| (topology.container_name(id), id)).collect()
 }
 
 /// True if the rendered files start a service and keep it running.

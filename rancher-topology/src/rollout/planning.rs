@@ -8,7 +8,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{NodeUpdate, may_restart, order, turns};
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::scalar::Name;
 use crate::topology::{NodeId, Replacement, SecondPort, Service, ServiceId, Topology};
 
@@ -164,8 +163,7 @@ pub fn installed_on(topology: &Topology, node: NodeId) -> BTreeMap<Name, &Servic
     let all = super::plan::containers_on(topology, node)
         .into_iter()
         .map(|(name, one)| (name, &topology[topology[one].service]));
-    all.filter(|(_, own)| own.process.as_ref().is_none_or(crate::topology::Process::is_installed))
-        .collect_btree()
+    all.filter(|(_, own)| own.process.as_ref().is_none_or(crate::topology::Process::is_installed)).collect()
 }
 
 /// Returns whether a folder or a volume is on the data disk of a node, which outlives its machine.
@@ -182,17 +180,17 @@ pub fn sequence(
     first: &[NodeId],
     last: &[NodeId],
 ) -> Vec<NodeId> {
-    let first: BTreeSet<&NodeId> = first.iter().collect_btree();
-    let last: BTreeMap<&NodeId, usize> = last.iter().zip(0..).collect_btree();
+    let first: BTreeSet<&NodeId> = first.iter().collect();
+    let last: BTreeMap<&NodeId, usize> = last.iter().zip(0..).collect();
     let mut all = order(new);
-    all.order_by_key(|node| (!first.contains(node), last.get(node).copied()));
+    all.sort_by_key(|node| (!first.contains(node), last.get(node).copied()));
     // keepalived advertises only to the peers that it knows. A new node that receives no advertisement takes the virtual address.
     for (_, balancer) in new.virtual_balancers() {
         let is_member = |node: &NodeId| balancer.nodes.contains(node);
         let Some(end) = all.iter().rposition(|node| is_member(node) && is_installed(*node)) else {
             continue;
         };
-        all[..=end].order_by_key(|node| is_member(node) && !is_installed(*node));
+        all[..=end].sort_by_key(|node| is_member(node) && !is_installed(*node));
     }
     super::order::agents_last(new, &mut all);
     all
@@ -238,8 +236,7 @@ pub fn stages<K: Clone + Default>(
             .exchanging(created, removed)
     });
     let turns = turns(topology, updates.collect(), due);
-    let mut changes: BTreeMap<NodeId, Change<K>> =
-        changes.into_iter().map(|one| (one.node, one)).collect_btree();
+    let mut changes: BTreeMap<NodeId, Change<K>> = changes.into_iter().map(|one| (one.node, one)).collect();
     for turn in turns {
         if let Some(job) = turn.job {
             all.push((std::mem::take(&mut batch), Some((job, turn.node))));

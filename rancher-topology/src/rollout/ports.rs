@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::interruptions::{Interruption, Reason, count};
 use super::plan::{Action, Step, containers_on};
 use crate::change::{Moves, kept};
-use crate::collections::CollectBTree as _;
 use crate::failure::Thing;
 use crate::flow::{FlowEndpoint, FlowGraph, Route};
 use crate::scalar::Protocol;
@@ -33,7 +32,7 @@ pub(super) fn changed_ports(
 ) -> Vec<Interruption> {
     let ports = |topology: &Topology, id: ServiceId| -> BTreeSet<(Protocol, u16, u16)> {
         let publish = topology[id].publish.iter();
-        publish.map(|one| (one.protocol, one.host.first(), one.host.last())).collect_btree()
+        publish.map(|one| (one.protocol, one.host.first(), one.host.last())).collect()
     };
     let servers: Vec<ServiceId> = kept(&moves.services)
         .filter(|(before, after)| !ports(old, *before).is_subset(&ports(new, *after)))
@@ -53,7 +52,7 @@ pub(super) fn changed_ports(
                 |flow| if let FlowEndpoint::Service(client) = flow.client { Some(client) } else { None },
             )
             .filter(|client| *client != server)
-            .collect_btree();
+            .collect();
         for client in clients {
             let Some((start, end)) = changes(new, steps, client) else { continue };
             let steps = if end > last { (last, end) } else { (start, first) };

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::clients::{local_servers, resolves_each_time};
 use super::plan::containers_on;
-use crate::collections::CollectBTree as _;
 use crate::topology::{NodeId, Replacement, ReplacementReason, Service, ServiceId, Topology};
 
 /// Returns the way in which each service gets a new version. If its nodes differ, it is the worst of their ways.
@@ -26,8 +25,7 @@ use crate::topology::{NodeId, Replacement, ReplacementReason, Service, ServiceId
 /// ```
 #[must_use]
 pub fn replacements(topology: &Topology) -> BTreeMap<ServiceId, Replacement> {
-    let mut all: BTreeMap<_, _> =
-        topology.service_ids().map(|id| (id, topology[id].replacement)).collect_btree();
+    let mut all: BTreeMap<_, _> = topology.service_ids().map(|id| (id, topology[id].replacement)).collect();
     if topology.services.iter().any(Service::starts_first) {
         for node in topology.node_ids() {
             let on_node = replacements_on(topology, node).into_iter();
@@ -41,7 +39,7 @@ pub fn replacements(topology: &Topology) -> BTreeMap<ServiceId, Replacement> {
 pub(super) fn replacements_on(topology: &Topology, node: NodeId) -> BTreeMap<ServiceId, Replacement> {
     let containers = containers_on(topology, node);
     let ids = containers.values().map(|instance| topology[*instance].service);
-    let mut all: BTreeMap<_, _> = ids.map(|id| (id, topology[id].replacement)).collect_btree();
+    let mut all: BTreeMap<_, _> = ids.map(|id| (id, topology[id].replacement)).collect();
     for (client, servers) in local_servers(topology, node) {
         let keeps_address = !resolves_each_time(&topology[topology[containers[&client]].service]);
         for server in servers {

@@ -10,7 +10,6 @@ use super::local_servers;
 use super::plan::containers_on;
 use super::planning::{Change, Effect, ServiceChange};
 use super::replacements::replacements_on;
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 use crate::topology::{
     InstanceId, NodeId, Replacement, ReplacementReason, Service, ServiceId, ServiceNetwork, StartedBy,
@@ -125,7 +124,7 @@ impl<K: Clone + Default> Change<K> {
             let changed = names.iter().find(|name| self.of(name).is_some());
             (*id, changed.map_or_default(|name| self.changing_servers(topology, &neighbours, *id, name)))
         };
-        let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect_btree();
+        let mut open: BTreeMap<ServiceId, Vec<ServiceId>> = all.iter().map(servers).collect();
         loop {
             // `after` has no cycles, and clients and servers can have some.
             let waits = |ids: &[ServiceId]| ids.iter().any(|own| open.contains_key(own));

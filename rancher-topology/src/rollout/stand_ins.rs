@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use super::local_servers;
 use super::plan::{Action, Step, containers_on};
 use super::unchecked::Unchecked;
-use crate::collections::CollectBTree as _;
 use crate::flow::{FlowEndpoint, FlowGraph, Route};
 use crate::scalar::{ListenerProtocol, Protocol, Publish};
 use crate::topology::{LoadBalancerId, Replacement, Service, TargetGroup, Topology};
@@ -66,8 +65,7 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
                     }
                     (client, _) => client != FlowEndpoint::Service(id),
                 });
-            let mut clients: BTreeSet<String> =
-                direct.map(|flow| flow.client.name(new).to_owned()).collect_btree();
+            let mut clients: BTreeSet<String> = direct.map(|flow| flow.client.name(new).to_owned()).collect();
             let by_name = servers_by_client.iter().filter(|(_, servers)| servers.contains(name));
             clients.extend(by_name.map(|(client, _)| new[new[containers[client]].service].name.to_string()));
             if !clients.is_empty() {
@@ -77,7 +75,7 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
                 });
             }
             let before = old.services_named(&service).iter().flat_map(|was| checks(old, &old[*was]));
-            if before.collect_btree::<BTreeSet<_>>() != checks(new, own) {
+            if before.collect::<BTreeSet<_>>() != checks(new, own) {
                 all.insert(Unchecked::ProxyChanges(service));
             }
         }
@@ -88,5 +86,5 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
 /// Returns the health checks of the proxies that are prepared for the stand-in of a service.
 fn checks(topology: &Topology, service: &Service) -> BTreeSet<String> {
     let groups = topology.haproxies().flat_map(|(id, _)| topology[id].target_groups());
-    groups.filter(|own| is_switched(service, own)).map(|own| own.health_check.to_string()).collect_btree()
+    groups.filter(|own| is_switched(service, own)).map(|own| own.health_check.to_string()).collect()
 }

@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use keep::Because;
 pub use outcome::{Admitted, Kept, RulePackets, RuleWords, Tightened, Widened};
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Fix, Span};
 use crate::document::{Document, Spanned};
 use crate::fix::Editor;
@@ -154,7 +153,7 @@ impl Left {
             keep::reason(cx, &needless, &implied, id).or(fixed.then_some(Because::Text))
         };
         let kept: BTreeMap<RuleId, Because> =
-            cx.admission.rule_ids().filter_map(|id| Some((id, reason(id)?))).collect_btree();
+            cx.admission.rule_ids().filter_map(|id| Some((id, reason(id)?))).collect();
         let given = Given {
             stays: &|id| kept.contains_key(&id),
             admits: &|blocked| is_missed(cx, blocked) && !must_stay_blocked(cx, blocked),
@@ -217,7 +216,7 @@ fn shared(cx: &Context<'_>) -> BTreeSet<Place> {
             by_text.entry(written.span).or_default().insert(place);
         }
     }
-    by_text.into_values().filter(|places| places.len() > 1).flatten().collect_btree()
+    by_text.into_values().filter(|places| places.len() > 1).flatten().collect()
 }
 
 /// Collects the edits for one rule list in `fixes`, and the rules that cannot be edited in `unfit`.

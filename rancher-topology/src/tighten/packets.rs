@@ -5,7 +5,6 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use super::lists;
 use super::outcome::{RulePackets, words};
-use crate::collections::CollectBTree as _;
 use crate::lint::Context;
 use crate::policy::{
     Blocked, Direction, EndpointRange, Endpoints, GroupRef, Member, PacketBox, Services, Side, Unfixed,
@@ -25,7 +24,7 @@ pub(super) fn only_in(one: &Context<'_>, other: &Context<'_>, but: &[Blocked]) -
         }
         let around = around.entry(rule.group).or_insert_with(|| {
             let members = one.policy[rule.group].members.iter();
-            members.flat_map(|member| one.policy.groups_of(*member)).copied().collect_btree()
+            members.flat_map(|member| one.policy.groups_of(*member)).copied().collect()
         });
         let others = around.iter().flat_map(|group| of(*group)).map(|other| &other.packets);
         let needed = but.iter().filter(|flow| flow.direction == rule.direction).map(|flow| &flow.packets);
@@ -65,7 +64,7 @@ struct Ends<'t> {
 impl<'t> Ends<'t> {
     fn of(topology: &'t Topology) -> Self {
         let by_address: BTreeMap<Ipv4Addr, NodeId> =
-            topology.node_ids().map(|id| (topology[id].address, id)).collect_btree();
+            topology.node_ids().map(|id| (topology[id].address, id)).collect();
         let nodes = Endpoints::hosts(by_address.keys().copied());
         Self { topology, by_address, nodes }
     }

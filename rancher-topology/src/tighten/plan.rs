@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::OrderByKey as _;
 use crate::policy::{ServiceRange, Services};
 use crate::scalar::{Name, Peer, PortRange, Ports, Text, Traffic};
 
@@ -62,7 +61,7 @@ pub(super) fn plan(own: &Name, rows: &[Row], rules: BTreeMap<Peer, Services>, cr
     let mut left = rules;
     let mut claims: Vec<Vec<(Peer, Services)>> = rows.iter().map(|_| Vec::new()).collect();
     let mut order: Vec<usize> = (0..rows.len()).collect();
-    order.order_by_key(|at| rows[*at].order(*at));
+    order.sort_by_key(|at| rows[*at].order(*at));
     // Match rows with the same peer first, then rows with the same ports, then rows with a typo.
     for &at in &order {
         let row = &rows[at];

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::{Known, Listener, LoadBalancer, NodeId, Topology};
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::Span;
 use crate::document::Scheme;
 use crate::scalar::{ListenerProtocol, Name};
@@ -116,7 +115,7 @@ impl Topology {
             }
             None => nodes().flat_map(|node| node.public.iter().copied()).collect(),
         };
-        addresses.order_by_key(IpAddr::is_ipv6);
+        addresses.sort_by_key(IpAddr::is_ipv6);
         addresses
     }
 }

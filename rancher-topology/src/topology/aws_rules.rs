@@ -11,7 +11,6 @@ use ipnet::IpNet;
 
 use super::aws_priorities::{self, Band, Priorities};
 use super::{Listener, ListenerRule, TargetGroup};
-use crate::collections::OrderByKey as _;
 use crate::scalar::DnsName;
 
 /// Source: "Quotas for your Application Load Balancers", condition values per rule, and match evaluations per condition.
@@ -105,7 +104,7 @@ impl Listener {
             rules.push(AwsRule { priority, ..rule });
         };
         // In the order of the file, so that a site at its end takes the priority of no other.
-        sites.order_by_key(|rule| rule.site);
+        sites.sort_by_key(|rule| rule.site);
         for site in sites {
             let segments = site.paths.first().map_or(0, |path| aws_priorities::segments(path));
             // With a rule for each name, a new name changes no existing rule.
@@ -127,7 +126,7 @@ impl Listener {
         for rule in last_redirects {
             add(rule, Band::Actions(0), 0);
         }
-        rules.order_by_key(|rule| rule.priority);
+        rules.sort_by_key(|rule| rule.priority);
         rules
     }
 

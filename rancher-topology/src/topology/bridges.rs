@@ -9,7 +9,6 @@ use std::net::IpAddr;
 use ipnet::{Ipv4Net, Ipv6Net};
 
 use super::{BridgeId, Known, PoolId, ServiceId, ServiceNetwork, Topology};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::scalar::Name;
 
@@ -130,7 +129,7 @@ impl Topology {
             .into_iter()
             .filter(|id| self[*id].own_network.is_none())
             .flat_map(|id| &self[id].bridges)
-            .collect_btree();
+            .collect();
         let ranges = used.into_iter().filter_map(|id| Some((*id, self[*id].cidr.as_ref()?.value)));
         ranges.filter(|(_, range)| self.network.overlap(*range).is_none()).collect()
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::{InstanceId, Known, Topology};
-use crate::collections::CollectBTree as _;
 use crate::scalar::{FileOwner, Name};
 
 /// The settings of a service's TLS certificates.
@@ -36,6 +35,6 @@ impl Topology {
         let own =
             [service.name.as_str(), node.name.as_str(), &node.address.to_string(), "localhost", "127.0.0.1"]
                 .map(str::to_ascii_lowercase);
-        own.into_iter().chain(certificate.names.iter().cloned()).collect_btree()
+        own.into_iter().chain(certificate.names.iter().cloned()).collect()
     }
 }

@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::{DataDisk, Database, Listener, NodeId, Pool, Topology};
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 
 /// The effect of an apply on a resource.
@@ -138,8 +137,7 @@ impl Topology {
         }
         all.extend(self.databases.iter().filter_map(cache_user).flatten());
         let listeners = self.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
-        let issued: BTreeSet<_> =
-            listeners.flat_map(Listener::issued).map(|domain| &domain.name).collect_btree();
+        let issued: BTreeSet<_> = listeners.flat_map(Listener::issued).map(|domain| &domain.name).collect();
         for (name, (domain, _)) in self.domains() {
             let zone = Attribute::new("`zone`", "zone", None, domain.zone.to_string());
             all.extend(issued.contains(&domain.name).then(|| certificate(&name, zone.clone())));

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::{Known, Listener, LoadBalancer, Topology};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::scalar::DnsName;
 
@@ -41,6 +40,6 @@ impl Topology {
         let all = self.load_balancers.iter().flat_map(|balancer| {
             balancer.listeners.iter().flat_map(|own| &own.domains).map(move |domain| (domain, balancer))
         });
-        all.map(|pair| (pair.0.name.to_string(), pair)).collect_btree()
+        all.map(|pair| (pair.0.name.to_string(), pair)).collect()
     }
 }

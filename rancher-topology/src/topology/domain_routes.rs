@@ -8,7 +8,6 @@ use indexmap::IndexSet;
 use super::{
     Haproxy, Listener, ListenerRule, LoadBalancerId, RuleSettings, ServiceId, TargetGroup, Topology,
 };
-use crate::collections::CollectBTree as _;
 use crate::scalar::{ListenerProtocol, Ports, Protocol};
 
 /// The ports on which the ingress controller of Kubernetes serves Rancher.
@@ -162,7 +161,7 @@ impl Topology {
     /// Returns the load balancers with a listener that names the domain of `DOMAIN` or `DOMAIN/PATH`.
     pub(crate) fn balancers_of_domain(&self, address: &str) -> BTreeSet<LoadBalancerId> {
         let Some((domain, _)) = split(address) else { return BTreeSet::new() };
-        self.listeners_of_domain(&domain).map(|(balancer, _)| balancer).collect_btree()
+        self.listeners_of_domain(&domain).map(|(balancer, _)| balancer).collect()
     }
 
     /// Returns the routes of `DOMAIN` or `DOMAIN/PATH` on some ports of a load balancer, whether their listeners name the domain or not.

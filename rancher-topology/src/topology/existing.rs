@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use super::Topology;
-use crate::collections::CollectBTree as _;
 use crate::document::Nat;
 use crate::scalar::ResourceId;
 
@@ -17,7 +16,7 @@ impl Topology {
         let balancers = self.load_balancers.iter().flat_map(|own| &own.attached_groups);
         let databases = self.databases.iter().flat_map(|own| &own.attached_groups);
         let named = self.groups.iter().filter_map(|group| Some((group.name.to_string(), group.id.as_ref()?)));
-        named.chain(pools.chain(balancers).chain(databases).map(|id| (id.to_string(), id))).collect_btree()
+        named.chain(pools.chain(balancers).chain(databases).map(|id| (id.to_string(), id))).collect()
     }
 
     /// Returns the assumptions about routes and rules that the topology does not own, a sentence each.

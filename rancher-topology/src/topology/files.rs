@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use super::references::Checker;
 use super::{Known, Page, ServiceKind, StartedBy, Topology};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::scalar::{FileMode, FileOwner, Name};
 
@@ -186,7 +185,7 @@ impl Topology {
             let files = self.services.iter().flat_map(|service| &service.files);
             files.filter(move |file| file.is_outside == is_outside).flat_map(|file| &file.secrets)
         };
-        let mut names: BTreeSet<&Name> = in_files(true).collect_btree();
+        let mut names: BTreeSet<&Name> = in_files(true).collect();
         for name in
             self.services.iter().flat_map(super::Service::secrets_without_files).chain(in_files(false))
         {

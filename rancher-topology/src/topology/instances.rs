@@ -8,7 +8,6 @@ use super::{
     EnvironmentValue, InstanceId, NodeId, PoolId, ServiceId, ServiceKind, ServiceNetwork, Topology,
     TunnelEnd, TunnelMode,
 };
-use crate::collections::CollectBTree as _;
 use crate::document::Naming;
 use crate::scalar::{Name, Ports};
 
@@ -43,7 +42,7 @@ impl Topology {
     /// Returns the services that run on a pool.
     pub(crate) fn services_on(&self, pool: PoolId) -> std::collections::BTreeSet<ServiceId> {
         let instances = self[pool].nodes.iter().flat_map(|node| self.instances_on(*node));
-        instances.map(|instance| self[*instance].service).collect_btree()
+        instances.map(|instance| self[*instance].service).collect()
     }
 
     /// The instances of a service, in their order.

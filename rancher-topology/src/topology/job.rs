@@ -1,7 +1,6 @@
 //! Jobs: services that do their work and end.
 
 use super::{InstanceId, Known, NodeId, Service, Topology};
-use crate::collections::OrderByKey as _;
 use crate::scalar::{Duration, Schedule};
 
 /// The settings of a service that is a job. It runs on each node of its placement.
@@ -57,7 +56,7 @@ impl Topology {
         let service = |one: &InstanceId| &self[self[*one].service];
         let mut all: Vec<_> =
             self.instances_on(node).iter().copied().filter(|one| service(one).is_job()).collect();
-        all.order_by_key(|one| service(one).awaits.len());
+        all.sort_by_key(|one| service(one).awaits.len());
         all
     }
 }

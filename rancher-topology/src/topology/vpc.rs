@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use super::{NodeId, PoolId, Subnet, SubnetId, Topology};
-use crate::collections::CollectBTree as _;
 use crate::scalar::Name;
 
 impl Topology {
@@ -15,7 +14,7 @@ impl Topology {
     #[must_use]
     pub fn nat_gateways(&self) -> BTreeMap<&Name, SubnetId> {
         let used = self.subnets.iter().filter_map(|subnet| subnet.nat);
-        used.filter_map(|id| Some((self[id].zone.as_ref()?, id))).collect_btree()
+        used.filter_map(|id| Some((self[id].zone.as_ref()?, id))).collect()
     }
 
     /// Returns the zone of the NAT gateway that a subnet uses.

@@ -3,7 +3,6 @@
 use indexmap::IndexMap;
 
 use super::{Validator, checked, place};
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Applicability, Diagnostic, Edit, Span};
 use crate::document::{self, read_in};
 use crate::lint::allow::unused_allow;
@@ -48,8 +47,8 @@ pub(super) fn all(text: &str, validator: &Validator<'_>) -> Report {
         }
         true
     });
-    all.findings.order_by_key(place);
-    all.allowed.order_by_key(|allowed| (place(&allowed.finding), key(&allowed.finding)));
+    all.findings.sort_by_key(place);
+    all.allowed.sort_by_key(|allowed| (place(&allowed.finding), key(&allowed.finding)));
     all.allowed.dedup_by_key(|allowed| key(&allowed.finding));
     all.unchecked.sort();
     all.unchecked.dedup();

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Validator, lint};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Applicability, Diagnostic, Fix, Severity};
 use crate::fix::Editor;
 use crate::lint::{Found, Lint, Report};
@@ -114,7 +113,7 @@ fn round(text: &str, report: &Report, check: impl Fn(&str) -> Report) -> Round {
             return Round { better, harmful, unfit: open.iter().map(|(position, _)| *position).collect() };
         }
         // Retry without the harmful fixes, which may have overlapped with other fixes.
-        let bad: BTreeSet<usize> = fitting.iter().map(|(position, _)| *position).collect_btree();
+        let bad: BTreeSet<usize> = fitting.iter().map(|(position, _)| *position).collect();
         open.retain(|(position, _)| !bad.contains(position));
         harmful.extend(bad);
     }
@@ -146,8 +145,7 @@ pub(crate) fn largest<T: Copy>(things: &[T], mut is_good: impl FnMut(&[T]) -> bo
 /// Returns whether `after` has new errors or newly skipped lints. Errors from checks that could not run before are not
 /// new.
 fn is_worse(before: &Report, after: &Report) -> bool {
-    let unchecked =
-        |report: &Report| report.unchecked.iter().map(|one| one.id).collect_btree::<BTreeSet<_>>();
+    let unchecked = |report: &Report| report.unchecked.iter().map(|one| one.id).collect::<BTreeSet<_>>();
     let (hidden_before, hidden) = (unchecked(before), unchecked(after));
     if !hidden.is_subset(&hidden_before) {
         return true;

@@ -17,7 +17,6 @@ pub(crate) use mend::largest;
 pub use mend::{Mended, mend, mend_with};
 pub use validator::Validator;
 
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::diagnostic::{Diagnostic, Edit, Span, nearest};
 use crate::document::{Allowance, Document, Kubernetes, LoadBalancer, Spanned};
 use crate::lint::allow::{unknown_lint, unused_allow};
@@ -89,7 +88,7 @@ fn findings_in(text: &str, environment: Option<&str>, validator: &Validator<'_>,
     let Resolved { document, mut topology, mut refused, accepted, .. } = resolved(text, environment);
     let Some(document) = document else {
         refused.extend(once_for_each_cause(&refused, remainder::findings(text, environment, &refused)));
-        refused.order_by_key(place);
+        refused.sort_by_key(place);
         return unreadable(refused, added);
     };
     if let Some((topology, sources)) = topology.as_mut().zip(*sources).filter(|_| refused.is_empty()) {
@@ -221,8 +220,8 @@ fn report(
             topology.is_some() && !unread.iter().any(|file| allow.holds_at(*file)),
         )
     }));
-    report.findings.order_by_key(place);
-    report.allowed.order_by_key(|allowed| place(&allowed.finding));
+    report.findings.sort_by_key(place);
+    report.allowed.sort_by_key(|allowed| place(&allowed.finding));
     unchecked.sort();
     unchecked.dedup();
     report.unchecked = unchecked;
@@ -233,9 +232,8 @@ fn report(
 /// Drops each fix that would edit a value from `kubernetes`, `domain` or an omitted `placement`. The file has no text for those.
 fn drop_fixes_of_derived(document: &Document, findings: &mut [Diagnostic]) {
     let services = || document.services.values();
-    let domains: BTreeSet<Span> = services().flat_map(|own| &own.domain).map(|own| own.span).collect_btree();
-    let placements: BTreeSet<Span> =
-        services().flat_map(|own| &own.placement).map(|own| own.span).collect_btree();
+    let domains: BTreeSet<Span> = services().flat_map(|own| &own.domain).map(|own| own.span).collect();
+    let placements: BTreeSet<Span> = services().flat_map(|own| &own.placement).map(|own| own.span).collect();
     let is_derived = |span: &Span| {
         document.kubernetes.as_ref().is_some_and(|cluster| Kubernetes::is_at(cluster, *span))
             || document.mesh.as_ref().is_some_and(|mesh| mesh.kind.span == *span)
@@ -270,7 +268,7 @@ fn once_for_each_cause(refused: &[Diagnostic], found: Vec<Diagnostic>) -> Vec<Di
         }
     }
     let better: BTreeMap<&'static str, Places> =
-        better.into_iter().map(|(id, spans)| (id, Places::new(spans))).collect_btree();
+        better.into_iter().map(|(id, spans)| (id, Places::new(spans))).collect();
     let is_superseded = |finding: &Diagnostic| {
         let places = better.get(finding.id);
         place(finding).is_some_and(|own| places.is_some_and(|places| places.share(own)))

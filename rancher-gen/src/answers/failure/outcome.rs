@@ -1,7 +1,6 @@
 //! The answer of `simulate --fail`: the state of the cluster after the failures.
 
 use rancher_topology::Topology;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{self, Cause, Loss, Outcome, ServiceState, Simulation, Thing};
 use rancher_topology::flow::FlowEndpoint;
@@ -140,7 +139,7 @@ pub(crate) fn lost(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<[Strin
         let why = if loss.certain { why } else { format!("possibly lost: {why}") };
         rows.push((outcome.chain(thing).len(), [name, why]));
     }
-    rows.order_by_key(|(steps, _)| *steps);
+    rows.sort_by_key(|(steps, _)| *steps);
     rows.into_iter().map(|(_, row)| row).collect()
 }
 

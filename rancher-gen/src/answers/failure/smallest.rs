@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::failure::{
     Cut, Durability, Found, Outcome, Search, Simulation, SmallestFailures, Subject, Thing,
 };
@@ -46,7 +45,7 @@ pub(crate) fn singles(simulation: &Simulation<'_>, search: &Search) -> Vec<[Stri
 /// Returns the notes on the failovers that single failures cause, and on the confirmed writes that they may cost.
 pub(crate) fn notes(simulation: &Simulation<'_>, search: &Search) -> Vec<String> {
     let failovers = search.singles.iter().flat_map(|single| simulation.failovers(&single.outcome));
-    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect_btree();
+    let names: BTreeSet<String> = failovers.map(|thing| simulation.thing_name(thing)).collect();
     let mut notes = Vec::new();
     if !names.is_empty() {
         notes.push(format!(
@@ -103,7 +102,7 @@ fn found<'s>(simulation: &Simulation<'_>, found: &'s Found, among: &str) -> Vec<
 /// Lists the lost components. A completely lost mesh is listed once, by its own name.
 fn loses(simulation: &Simulation<'_>, outcome: &Outcome) -> String {
     let topology = simulation.topology();
-    let lost: BTreeSet<Thing> = outcome.lost().map(|(thing, _)| thing).collect_btree();
+    let lost: BTreeSet<Thing> = outcome.lost().map(|(thing, _)| thing).collect();
     let proxies = simulation.dead_proxies(outcome);
     if lost.is_empty() && proxies.is_empty() && outcome.stranded.is_empty() {
         return "nothing".to_owned();

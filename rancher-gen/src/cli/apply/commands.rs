@@ -8,7 +8,6 @@ use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, Resource, ResourceChange, ResourceChanges, Setting,
 };
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Deploy;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{LoadBalancer, NodeId, TargetGroup};
@@ -112,7 +111,7 @@ fn registrations<'t>(old: &Topology, new: &'t Topology) -> BTreeMap<&'t Name, Ve
             );
             continue;
         }
-        let keys: BTreeSet<String> = before.target_groups().map(TargetGroup::key).collect_btree();
+        let keys: BTreeSet<String> = before.target_groups().map(TargetGroup::key).collect();
         for group in balancer.target_groups() {
             if keys.contains(&group.key()) || group.former_keys(new).iter().any(|key| keys.contains(key)) {
                 add(Registration::Group(target_group_address(balancer, group)), &group.targets);
@@ -131,7 +130,7 @@ fn nodes(old: &Topology, new: &Topology, found: &ResourceChanges, terraform: &st
         .iter()
         .filter(|change| changes_system(change))
         .map(|change| address_of(&change.resource))
-        .collect_btree();
+        .collect();
     let mut done = BTreeSet::new();
     for change in &found.changes {
         let Resource::Node(name) = &change.resource else { continue };

@@ -16,7 +16,6 @@ use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, FormerNames, MissingRename, Resource, ResourceChange, ResourceChanges,
 };
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::scalar::Name;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -129,7 +128,7 @@ impl Apply {
         text += &described::text(&self.found.described);
         let mut groups: IndexMap<_, Vec<&ResourceChange>> = IndexMap::new();
         let mut changes: Vec<_> = self.found.changes.iter().collect();
-        changes.order_by_key(|change| !matches!(change.cause, Cause::LockedOut(_)));
+        changes.sort_by_key(|change| !matches!(change.cause, Cause::LockedOut(_)));
         for change in changes {
             let key = (
                 words::named(&change.resource).0,

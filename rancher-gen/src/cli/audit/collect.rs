@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use crate::report::Source;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use super::host::Surroundings;
@@ -55,7 +54,7 @@ pub(in crate::cli) fn collect(
         .map(|(name, text)| {
             (name, Source { name: format!("{}: {name}", own.name), text: format!("{text}\n") })
         })
-        .collect_btree();
+        .collect();
     let surroundings = Surroundings {
         family: None,
         interfaces: parts.remove("ip address"),

@@ -3,7 +3,6 @@
 use crate::answers::interruptions::reason;
 use crate::deploy::{Obstacle, Task};
 use crate::exit::Exit;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::failure::Simulation;
 use rancher_topology::rollout::{self, Action, Fate, Reason};
 use rancher_topology::scalar::Name;
@@ -182,7 +181,7 @@ pub(super) fn printed(planned: &Planned<'_>) -> Printed {
         ..Step::default()
     });
     let mut steps: Vec<Step> = opening.into_iter().chain(steps).chain(jobs).collect();
-    steps.order_by_key(|step| step.number);
+    steps.sort_by_key(|step| step.number);
     Printed {
         result: Compared::of(if planned.is_empty() { Exit::Done } else { Exit::No }),
         interruptions: interruptions.collect(),

@@ -7,7 +7,6 @@ use crate::deploy::{Consent, Obstacle, Refusal};
 use crate::report::wrapped;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::change::{DataChange, DataRisk};
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::failure::{Simulation, Thing};
 use rancher_topology::rollout::needs_deploy;
 use rancher_topology::topology::ServiceId;
@@ -59,7 +58,7 @@ pub(super) fn human(planned: &Planned<'_>) -> String {
     for command in &commands {
         let _ = writeln!(text, "{command}");
     }
-    let commands: BTreeSet<&String> = commands.iter().collect_btree();
+    let commands: BTreeSet<&String> = commands.iter().collect();
     // The playbook would replace all containers of a node together.
     let has_rounds = plan.steps.iter().any(|step| !step.held.is_empty());
     // It neither converts data, nor closes a site first.

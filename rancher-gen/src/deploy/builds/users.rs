@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{NodeId, Service};
 
 use super::digests::Digests;
@@ -56,7 +55,7 @@ impl<'a> ImageUsers<'a> {
     }
 
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
-        self.users.iter().map(|user| user.node).collect_btree()
+        self.users.iter().map(|user| user.node).collect()
     }
 
     /// Returns the builds that the image can mean. The first source that has any decides.

@@ -7,7 +7,6 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Provider;
 use serde_json::Value;
 
@@ -149,7 +148,7 @@ impl<'a> Recorded<'a> {
 
     /// True if the version lacks a place that the bucket has recorded.
     fn data_leaves(&self) -> bool {
-        let places: BTreeSet<&str> = self.new_data().lines().collect_btree();
+        let places: BTreeSet<&str> = self.new_data().lines().collect();
         self.data.lines().any(|line| line.contains('\t') && !places.contains(line))
     }
 
@@ -230,7 +229,7 @@ fn merged(
     exists: impl Fn(Ipv4Addr) -> bool,
 ) -> ClusterRecord {
     let mut names: BTreeMap<Ipv4Addr, String> =
-        record.nodes.iter().map(|(name, address)| (*address, name.clone())).collect_btree();
+        record.nodes.iter().map(|(name, address)| (*address, name.clone())).collect();
     for node in topology.nodes.iter().filter(|node| !record.nodes.contains_key(node.name.as_str())) {
         names.entry(node.address).or_insert_with(|| node.name.to_string());
     }
@@ -246,7 +245,7 @@ fn merged(
         lines.insert(format!("{name}\t{rest}"));
         record.nodes.insert(name, address);
     }
-    let with_data: BTreeSet<&str> = lines.iter().filter_map(|line| line.split('\t').next()).collect_btree();
+    let with_data: BTreeSet<&str> = lines.iter().filter_map(|line| line.split('\t').next()).collect();
     record.nodes.retain(|name, address| exists(*address) || with_data.contains(name.as_str()));
     record.data = lines.into_iter().collect();
     record

@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use rancher_topology::collections::CollectBTree as _;
-
 use crate::deploy::history::Version;
 use crate::deploy::locks::{self, holder};
 use crate::deploy::request::Options;
@@ -65,7 +63,7 @@ fn claim_machines(nodes: &dyn Nodes, version: &Version, options: &Options) -> Ve
 /// Returns the problems of the machines. A new node need not answer yet.
 fn failed_claims(connection: &dyn Connection, machines: &[Machine]) -> Vec<String> {
     let records = machines.iter().filter_map(|machine| machine.state.cluster.as_ref());
-    let recorded: BTreeSet<&Ipv4Addr> = records.flat_map(|record| record.nodes.values()).collect_btree();
+    let recorded: BTreeSet<&Ipv4Addr> = records.flat_map(|record| record.nodes.values()).collect();
     let is_new = |host: &Host| match connection.systems_manager() {
         Some(manager) => !manager.has(host.address),
         None => !recorded.is_empty() && !recorded.contains(&host.address),

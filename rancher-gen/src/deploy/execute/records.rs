@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use crate::deploy::builds;
@@ -340,13 +339,13 @@ impl<'a> Records<'a> {
     /// Returns the ids of the builds of the versions that a rollback can install.
     fn kept_builds(&self) -> BTreeSet<String> {
         let builds = self.history.healthy().flat_map(|record| &record.builds);
-        builds.map(|build| build.id.clone()).collect_btree()
+        builds.map(|build| build.id.clone()).collect()
     }
 
     /// Returns the images of this version, and of those that a rollback can install.
     fn kept_images(&self) -> BTreeSet<String> {
         let topology = &self.version.topology;
-        let mut images: BTreeSet<String> = images_of(topology).collect_btree();
+        let mut images: BTreeSet<String> = images_of(topology).collect();
         for record in self.history.healthy().skip(1) {
             if let Ok(earlier) = load_earlier(&record.topology, topology.environment.as_deref()) {
                 images.extend(images_of(&earlier));
@@ -366,7 +365,7 @@ impl<'a> Records<'a> {
 
     /// Returns the history with one copy of each `source` file that a node has already or needs now.
     fn history_entry(&self, node: NodeId, machine: &Machine) -> RecordEntry {
-        let mut texts: BTreeMap<&str, &str> = machine.records().flat_map(Record::known_texts).collect_btree();
+        let mut texts: BTreeMap<&str, &str> = machine.records().flat_map(Record::known_texts).collect();
         for digest in self.version.digests_on(node) {
             if let Some(text) = self.version.record.text(digest) {
                 texts.insert(digest, text);

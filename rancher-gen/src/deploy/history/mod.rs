@@ -9,7 +9,6 @@ use std::fmt;
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -317,7 +316,7 @@ impl History {
 
     /// Returns the history with these `versions`. The rest of the healthy ones stays as far as there is room.
     fn with_versions(&self, versions: Vec<Record>) -> Self {
-        let mut kept: BTreeSet<u64> = versions.iter().map(|record| record.number).collect_btree();
+        let mut kept: BTreeSet<u64> = versions.iter().map(|record| record.number).collect();
         let mut others = Vec::new();
         for record in self.healthy() {
             if kept.len() < MOST_VERSIONS && kept.insert(record.number) {

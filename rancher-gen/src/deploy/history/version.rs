@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
 use rancher_topology::scalar::Days;
 use rancher_topology::topology::{ConfigFile, NodeId, Sources};
@@ -177,7 +176,7 @@ impl Version {
             .filter(|file| !is_too_large_to_keep(file))
             .filter_map(|file| self.record.digests.get(file.source.as_ref()?))
             .map(String::as_str)
-            .collect_btree()
+            .collect()
     }
 }
 

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use crate::exit::Exit;
 use crate::output::compose;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::MOST_BYTES;
 use rancher_topology::topology::{Backups, NodeId};
 use saphyr_parser::{Event, Parser, ScalarStyle};
@@ -182,12 +181,12 @@ impl Secrets {
 
 fn used_by_nodes(topology: &Topology) -> BTreeSet<String> {
     let names = topology.node_ids().flat_map(|node| compose::secrets(topology, node));
-    names.map(|name| name.to_string()).collect_btree()
+    names.map(|name| name.to_string()).collect()
 }
 
 fn used_by_builds(topology: &Topology) -> BTreeSet<String> {
     let builds = topology.services.iter().filter_map(|service| service.build.as_ref());
-    builds.flat_map(|build| build.secrets.values()).map(ToString::to_string).collect_btree()
+    builds.flat_map(|build| build.secrets.values()).map(ToString::to_string).collect()
 }
 
 /// Quotes a value as the playbook does, so that a node of the playbook sees no change.

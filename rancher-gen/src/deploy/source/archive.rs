@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use rancher_topology::collections::CollectBTree as _;
 use serde::Deserialize;
 
 /// An entry of `manifest.json`.
@@ -40,7 +39,7 @@ pub(super) fn without_layers(mut saved: impl Read + Seek, known: usize, out: imp
         manifests.first().and_then(|own| own.layers.split_at_checked(known)).unwrap_or_default();
     // A layer can repeat. Docker before 25 saves the repetition as a link to `../ID/layer.tar`.
     let linked = links.iter().filter(|(path, _)| upper.contains(path)).map(|(_, target)| target);
-    let needed: BTreeSet<&PathBuf> = upper.iter().chain(linked).collect_btree();
+    let needed: BTreeSet<&PathBuf> = upper.iter().chain(linked).collect();
     saved.rewind()?;
     let mut thin = tar::Builder::new(GzEncoder::new(out, Compression::fast()));
     for entry in tar::Archive::new(saved).entries_with_seek()? {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 
 use super::Survey;
 use crate::answers::failure::words::listed;
@@ -45,7 +44,7 @@ pub(in crate::deploy) fn secrets(topology: &Topology, states: &[(&str, &NodeStat
     let mut sentences = Vec::new();
     for (name, nodes_by_digest) in digests_by_secret {
         if nodes_by_digest.len() > 1 {
-            let groups: BTreeSet<String> = nodes_by_digest.values().map(names).collect_btree();
+            let groups: BTreeSet<String> = nodes_by_digest.values().map(names).collect();
             sentences.push(format!(
                 "{} has different values: one on {}. To set one value, deploy with --secrets",
                 secret(topology, name),

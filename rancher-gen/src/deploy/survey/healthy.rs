@@ -7,7 +7,6 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use rancher_topology::change::resources::lost_machines;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Provider;
 use rancher_topology::rollout::planning::{installed_on, is_on_data_disk};
 use rancher_topology::rollout::{ChangedFiles, active_check, stored_data};
@@ -259,7 +258,7 @@ impl HealthyCluster<'_> {
 impl<'a> NodeFolders<'a> {
     fn differing_names(&self) -> BTreeSet<&'a str> {
         let names = self.old.keys().chain(self.new.keys()).copied();
-        names.filter(|name| self.old.get(*name) != self.new.get(*name)).collect_btree()
+        names.filter(|name| self.old.get(*name) != self.new.get(*name)).collect()
     }
 
     fn old_text(&self, name: &str) -> &'a str {

@@ -6,7 +6,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{NodeId, Service, Topology};
 
 use super::{Machine, Mismatch, Survey, copies};
@@ -163,7 +162,7 @@ pub(super) fn follow_addresses(machines: &mut Vec<Machine>) {
         .iter()
         .filter(|machine| machine.state.installed && machine.former_address().is_none())
         .map(|machine| (machine.host.address, machine.history.machine.clone()))
-        .collect_btree();
+        .collect();
     let mut given_up = BTreeSet::new();
     for machine in machines.iter_mut().filter(|machine| machine.node.is_some()) {
         let Some(address) = machine.former_address() else { continue };
@@ -183,7 +182,7 @@ pub(super) fn follow_addresses(machines: &mut Vec<Machine>) {
 
 pub(super) fn present_and_former_addresses(machines: &[Machine]) -> BTreeSet<Ipv4Addr> {
     let present = machines.iter().map(|machine| machine.host.address);
-    present.chain(machines.iter().filter_map(Machine::former_address)).collect_btree()
+    present.chain(machines.iter().filter_map(Machine::former_address)).collect()
 }
 
 /// Returns the positions of the installed machines, except those that have recorded the file's own `text`.
@@ -261,14 +260,14 @@ fn judge(topology: &Topology, running: &RunningCluster<'_>) -> Option<Mismatch> 
 
 /// True if programs both come and go, and at most half of the old ones stay. Their versions do not count.
 fn exchanges_most_programs(old_programs: &BTreeSet<&str>, new_programs: &BTreeSet<&str>) -> bool {
-    let old: BTreeSet<&str> = old_programs.iter().map(|program| split_image(program).0).collect_btree();
-    let new: BTreeSet<&str> = new_programs.iter().map(|program| split_image(program).0).collect_btree();
+    let old: BTreeSet<&str> = old_programs.iter().map(|program| split_image(program).0).collect();
+    let new: BTreeSet<&str> = new_programs.iter().map(|program| split_image(program).0).collect();
     let exchanges = !old.is_subset(&new) && !new.is_subset(&old);
     exchanges && 2 * old.intersection(&new).count() <= old.len()
 }
 
 fn most_common_id(machines: &[Machine]) -> Option<&str> {
-    let addresses: BTreeSet<Ipv4Addr> = machines.iter().map(|machine| machine.host.address).collect_btree();
+    let addresses: BTreeSet<Ipv4Addr> = machines.iter().map(|machine| machine.host.address).collect();
     let mut machines_by_id: BTreeMap<&str, Vec<&Machine>> = BTreeMap::new();
     for machine in machines {
         if let Some(id) = &machine.history.cluster {
@@ -314,7 +313,7 @@ fn reason(mismatch: &Mismatch, nodes: &str) -> String {
 }
 
 fn programs(topology: &Topology) -> BTreeSet<&str> {
-    topology.services.iter().map(program).collect_btree()
+    topology.services.iter().map(program).collect()
 }
 
 /// Returns the image, or the unit of a host process.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::NodeId;
 
 use crate::answers::failure::words::listed;
@@ -55,7 +54,7 @@ pub(in crate::deploy) fn at_risk<'d>(
         .healthy()
         .filter(|name| stopping.contains(name))
         .map(|name| topology.service_name_of(name))
-        .collect_btree();
+        .collect();
     down.iter()
         .filter(|entry| Some(entry.node) != node)
         .filter(|entry| stopping_services.contains(entry.service.as_str()))
@@ -65,8 +64,8 @@ pub(in crate::deploy) fn at_risk<'d>(
 
 /// Explains why a deployment does not change a node.
 pub(in crate::deploy) fn refusal(nodes: &[&String], risks: &[&Down], options: &Options) -> Obstacle {
-    let sentences: BTreeSet<&str> = risks.iter().map(|risk| risk.text.as_str()).collect_btree();
-    let endangered: BTreeSet<&String> = risks.iter().map(|risk| &risk.service).collect_btree();
+    let sentences: BTreeSet<&str> = risks.iter().map(|risk| risk.text.as_str()).collect();
+    let endangered: BTreeSet<&String> = risks.iter().map(|risk| &risk.service).collect();
     let reason = format!(
         "{}\nOn {}, {} could lose its last instance or its quorum. Repair the other node first.",
         Vec::from_iter(sentences).join("\n"),
@@ -74,7 +73,7 @@ pub(in crate::deploy) fn refusal(nodes: &[&String], risks: &[&Down], options: &O
         listed(&Vec::from_iter(endangered)),
     );
     let services: BTreeSet<&String> =
-        risks.iter().map(|risk| &risk.service).chain(&options.interrupt).collect_btree();
+        risks.iter().map(|risk| &risk.service).chain(&options.interrupt).collect();
     let consent = Consent::Interrupt(services.into_iter().cloned().collect());
     Obstacle::new(Refusal::LastInstance, reason).unless(IN_SPITE_OF_THIS, consent)
 }

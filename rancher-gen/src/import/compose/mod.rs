@@ -15,7 +15,6 @@ pub(super) use self::forms::{octal, words};
 pub(super) use self::value::{Kind, Map, Place, Value};
 pub(super) use self::variables::Variables;
 pub(super) use self::yaml::Parsed;
-use rancher_topology::collections::CollectBTree as _;
 
 /// The files that Compose looks for, in its order.
 const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
@@ -272,7 +271,7 @@ impl Loader<'_> {
             request.profiles.iter().map(String::as_str).chain(listed.split(',').map(str::trim)).collect();
         let all = file["services"].entries().flat_map(|(_, service)| service["depends_on"].entries());
         let jobs: BTreeSet<String> =
-            all.filter(|(_, wait)| is_for_job(wait)).map(|(name, _)| name.to_owned()).collect_btree();
+            all.filter(|(_, wait)| is_for_job(wait)).map(|(name, _)| name.to_owned()).collect();
         let Some(services) = file.get_mut("services").and_then(Value::map_mut) else { return };
         services.retain(|name, service| {
             let profiles = service["profiles"].items();

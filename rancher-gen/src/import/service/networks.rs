@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use ipnet::{IpNet, Ipv4Net};
-use rancher_topology::collections::CollectBTree as _;
 
 use super::super::compose::{Map, Value};
 use super::super::frame::valid_name;
@@ -191,7 +190,7 @@ impl Converter<'_> {
         let of_network =
             |entry: &Value| entry["aliases"].items().iter().map(|own| own.word().to_owned()).collect();
         let different: BTreeSet<BTreeSet<String>> =
-            joined_by(service.old).into_iter().map(|(_, entry)| of_network(entry)).collect_btree();
+            joined_by(service.old).into_iter().map(|(_, entry)| of_network(entry)).collect();
         if different.len() > 1 {
             let text = format!(
                 "each alias of `{}` now holds in all its networks: check that no other service has it there",

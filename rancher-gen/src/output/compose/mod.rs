@@ -22,7 +22,6 @@ mod words;
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Restart;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{
@@ -167,7 +166,7 @@ fn owners(topology: &Topology, instances: &[InstanceId]) -> Vec<InstanceId> {
             ServiceNetwork::Of(owner) => Some(owner),
             _ => None,
         })
-        .collect_btree();
+        .collect();
     instances.iter().copied().filter(|instance| shared.contains(&topology[*instance].service)).collect()
 }
 

@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::topology::{NodeId, Topology};
 
 use crate::output::{RenderError, Rendering};
@@ -29,7 +28,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
         }
     }
     // A folder is no longer empty once another one has been created in it.
-    folders.order_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());
+    folders.sort_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());
     let folders: String = folders.into_iter().map(|(_, line)| line).collect();
     for (name, list) in [("mounted", files), ("folders", folders)] {
         if !list.is_empty() {

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, ServiceId, ServiceKind, Topology};
 use serde::Serialize;
 
@@ -48,10 +47,10 @@ pub(super) fn is_used(topology: &Topology, stack: &Stack) -> bool {
 /// Returns the entries of `bridges` that some containers are in, in file order, and then their own networks.
 pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[InstanceId]) -> Vec<&'t Bridge> {
     let services: BTreeSet<ServiceId> =
-        instances.iter().map(|instance| topology[*instance].service).collect_btree();
+        instances.iter().map(|instance| topology[*instance].service).collect();
     let (alone, sharing): (Vec<ServiceId>, Vec<ServiceId>) =
         services.into_iter().partition(|id| topology.own_network(*id).is_some());
-    let ids: BTreeSet<_> = sharing.iter().flat_map(|id| &topology[*id].bridges).collect_btree();
+    let ids: BTreeSet<_> = sharing.iter().flat_map(|id| &topology[*id].bridges).collect();
     let own_networks = alone.into_iter().flat_map(|id| topology.docker_bridges(id));
     ids.into_iter().map(|id| &topology[*id]).chain(own_networks).collect()
 }

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::{FileMode, FileOwner};
 use rancher_topology::topology::{InstanceId, SecretReference, Service, Topology};
 use serde::Serialize;
@@ -109,7 +108,7 @@ impl Stack {
     }
 
     pub(super) fn named_volumes<'t>(&self, topology: &'t Topology) -> BTreeSet<&'t str> {
-        self.services(topology).flat_map(Service::named_volumes).collect_btree()
+        self.services(topology).flat_map(Service::named_volumes).collect()
     }
 
     /// Returns the path of the script that has to run before `up`, if the stack needs one.

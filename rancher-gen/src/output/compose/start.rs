@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{
     Dependency, InstanceId, NodeId, ServiceId, ServiceNetwork, Topology, TrafficTarget,
 };
@@ -95,7 +94,7 @@ pub(super) fn waits(topology: &Topology, stack: &Stack) -> bool {
 pub(crate) fn later(topology: &Topology, stack: &Stack) -> BTreeSet<InstanceId> {
     let groups = groups(topology, stack).into_iter();
     let waiting = groups.filter(|(awaited, _)| stack.startable && !awaited.is_empty());
-    waiting.flat_map(|(_, own)| own).collect_btree()
+    waiting.flat_map(|(_, own)| own).collect()
 }
 
 impl Order {

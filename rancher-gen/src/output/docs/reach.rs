@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Scope;
 use rancher_topology::flow::{Flow, FlowEndpoint, FlowGraph, Reason, Route};
 use rancher_topology::policy::{HostPolicy, HostRule, PeerSet};
@@ -126,7 +125,7 @@ fn pool_reach(
         .iter()
         .map(|id| (*id, sockets(topology, host, *id, arrivals.get(id).map_or(&[], Vec::as_slice))))
         .filter(|(_, sockets)| !sockets.is_empty())
-        .collect_btree();
+        .collect();
     let rules = host.rules.iter().map(|rule| firewall_rule(topology, rule, &sockets, bare)).collect();
     PoolReach { sockets, rules }
 }
@@ -242,7 +241,7 @@ fn peers(set: &PeerSet) -> String {
 fn services_of_pools(topology: &Topology) -> Vec<Vec<ServiceId>> {
     let mut all = vec![Vec::new(); topology.pools.len()];
     let proxies: BTreeSet<ServiceId> =
-        topology.load_balancers.iter().filter_map(proxy_on_node_addresses).collect_btree();
+        topology.load_balancers.iter().filter_map(proxy_on_node_addresses).collect();
     for id in topology
         .service_ids()
         .filter(|id| topology[*id].kind == ServiceKind::Declared || proxies.contains(id))
@@ -298,8 +297,7 @@ fn arrivals_at_bare_nodes(topology: &Topology, flows: &FlowGraph) -> Vec<Vec<Arr
     for flow in flows.flows() {
         // A whole protocol has no socket.
         if let (Protocol::Ip, FlowEndpoint::Service(id)) = (flow.ports.protocol, flow.server) {
-            let pools: BTreeSet<_> =
-                topology[id].placement.iter().map(|node| topology[*node].pool).collect_btree();
+            let pools: BTreeSet<_> = topology[id].placement.iter().map(|node| topology[*node].pool).collect();
             for pool in pools {
                 all[pool.position()].push(Arrival { ports: flow.ports, from: topology[id].name.to_string() });
             }

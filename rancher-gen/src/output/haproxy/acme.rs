@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{Acme, NodeId};
 use serde::Serialize;
 
@@ -45,7 +44,7 @@ fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
     Some(Settings {
         directory: &acme.directory,
         email: &acme.email,
-        public: Vec::from_iter(public.map(ToString::to_string).collect_btree::<BTreeSet<_>>()).join(" "),
+        public: Vec::from_iter(public.map(ToString::to_string).collect::<BTreeSet<_>>()).join(" "),
         domains: domains.into_keys().collect::<Vec<_>>().join(" "),
         proxies: acme.proxies.len(),
         has_front: topology.has_front(node),

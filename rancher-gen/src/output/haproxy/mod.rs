@@ -13,7 +13,6 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Distribution;
 use rancher_topology::topology::{ConfigFile, EditionDefault, Haproxy, ListenerRule, NodeId, RuleSettings};
 use serde::Serialize;
@@ -90,7 +89,7 @@ pub(super) fn contents(
 /// Returns the hosts and paths of the rules that are in maintenance on a node's proxy.
 pub(super) fn sites_in_maintenance(topology: &Topology, node: NodeId) -> BTreeSet<String> {
     let closed = rules_on(topology, node).filter(|rule| rule.settings.is_in_maintenance);
-    closed.map(ListenerRule::condition).collect_btree()
+    closed.map(ListenerRule::condition).collect()
 }
 
 fn rules_on(topology: &Topology, node: NodeId) -> impl Iterator<Item = &ListenerRule> {

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{InstanceId, NodeId, Topology};
 use serde::Serialize;
 
@@ -38,7 +37,7 @@ pub(super) fn render_script(cx: &Context<'_>, out: &mut Rendering) -> Result<(),
     // The containers of one service on one node share a certificate.
     let instances = topology.node_ids().flat_map(|node| topology.instances_on(node));
     let secrets: BTreeMap<_, _> =
-        instances.filter_map(|one| Some((topology.certificate_secret(*one)?, *one))).collect_btree();
+        instances.filter_map(|one| Some((topology.certificate_secret(*one)?, *one))).collect();
     if secrets.is_empty() {
         return Ok(());
     }

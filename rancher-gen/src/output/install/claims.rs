@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::rollout::stored_data;
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{InstanceId, Namespace, NodeId, Topology};
@@ -68,7 +67,7 @@ impl Claims {
             self.ports.push(format!("{name} {protocol} {} {}{address}", range.first(), range.last()));
         }
 
-        let data: BTreeSet<&str> = stored_data(topology, id).into_iter().collect_btree();
+        let data: BTreeSet<&str> = stored_data(topology, id).into_iter().collect();
         let volumes = service.volumes.iter().filter_map(|volume| volume.split_once(':'));
         for (source, rest) in volumes.chain(service.tmpfs.iter().map(|folder| ("", folder.as_str()))) {
             let (source, target) = (source.trim_end_matches('/'), rest.split(':').next().unwrap_or_default());

@@ -20,7 +20,6 @@ mod volumes;
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::policy::needs_direct_routing;
 use rancher_topology::rollout::planning::caching_clients;
 use rancher_topology::rollout::{ActiveCheck, active_check, stored_data};
@@ -97,7 +96,7 @@ fn patience(topology: &Topology, node: NodeId) -> u64 {
 /// data that a moving service would leave behind.
 pub(super) fn data(topology: &Topology, node: NodeId) -> impl Iterator<Item = String> {
     let services: BTreeSet<_> =
-        topology.instances_on(node).iter().map(|one| topology[*one].service).collect_btree();
+        topology.instances_on(node).iter().map(|one| topology[*one].service).collect();
     services.into_iter().flat_map(|service| {
         let name = &topology[service].name;
         stored_data(topology, service).into_iter().map(move |source| format!("{name}\t{source}"))
@@ -137,7 +136,7 @@ fn active(topology: &Topology, node: NodeId) -> Vec<String> {
 fn built_images(topology: &Topology, node: NodeId) -> String {
     let services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
     let images: BTreeSet<&str> =
-        services.filter(|own| own.build.is_some()).map(|own| own.image.as_str()).collect_btree();
+        services.filter(|own| own.build.is_some()).map(|own| own.image.as_str()).collect();
     Vec::from_iter(images).join(" ")
 }
 

@@ -11,7 +11,6 @@ use std::fmt::Write as _;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::document::{OnChange, Quorum};
 use rancher_topology::rollout::planning::{KnownFaults, without_replica};
 use rancher_topology::rollout::stored_data;
@@ -125,12 +124,12 @@ pub(super) fn render(
     let mut contents = BTreeSet::from([topology.command_of(instance).join("\0")]);
     let mut environment = String::new();
     let mut variables: Vec<_> = service.environment.iter().collect();
-    variables.order_by_key(|(name, _)| name.as_str());
+    variables.sort_by_key(|(name, _)| name.as_str());
     let in_command = service.command.iter().flat_map(|word| topology.segments_on(node, word));
     let mut templates: BTreeMap<String, String> = in_command
         .filter_map(|part| part.secret)
         .map(|secret| (secrets::variable(&secret), secret.to_string()))
-        .collect_btree();
+        .collect();
     for (name, value) in variables {
         let text = topology.environment_on(node, value).unwrap_or_default();
         let written = match value {
@@ -166,10 +165,10 @@ pub(super) fn render(
     let segments = texts
         .chain(service.command.iter().map(String::as_str))
         .flat_map(|text| topology.segments_on(node, text));
-    for name in segments.filter_map(|part| Some(part.secret?.name)).collect_btree::<BTreeSet<Name>>() {
+    for name in segments.filter_map(|part| Some(part.secret?.name)).collect::<BTreeSet<Name>>() {
         set("starts-with", &name);
     }
-    for name in service.secrets_in_files().collect_btree::<BTreeSet<_>>() {
+    for name in service.secrets_in_files().collect::<BTreeSet<_>>() {
         set(if reloads { "reloads-with" } else { "starts-with" }, name);
     }
     if !environment.is_empty() {

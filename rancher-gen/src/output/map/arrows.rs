@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use rancher_topology::collections::OrderByKey as _;
 use serde::Serialize;
 
 use super::Map;
@@ -59,7 +58,7 @@ impl Flows {
     pub(super) fn of(map: &Map, is_page: bool) -> Self {
         let (layout, mut flows) = (&map.layout, Self::default());
         let mut by_lane: Vec<usize> = (0..layout.trunks.len()).collect();
-        by_lane.order_by_key(|trunk| std::cmp::Reverse(layout.trunks[*trunk].lane));
+        by_lane.sort_by_key(|trunk| std::cmp::Reverse(layout.trunks[*trunk].lane));
         let mut links = Vec::new();
         for position in by_lane {
             let trunk = &layout.trunks[position];
@@ -75,7 +74,7 @@ impl Flows {
                 }
             }
         }
-        links.order_by_key(|(edge, _)| *edge);
+        links.sort_by_key(|(edge, _)| *edge);
         flows.links = links.into_iter().map(|(_, link)| link).collect();
         for (&(row, trunk), line) in &layout.lines {
             if let Some(ports) = &line.ports {
@@ -83,7 +82,7 @@ impl Flows {
                 flows.heads.push(ArrowHead { colour, y, ports: ports.clone() });
             }
         }
-        flows.heads.order_by_key(|head| head.y);
+        flows.heads.sort_by_key(|head| head.y);
         flows
     }
 }

@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use indexmap::IndexMap;
 use rancher_topology::Topology;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::Provider;
 use rancher_topology::topology::{NodeId, PoolId, ServiceId, SubnetId};
 
@@ -72,7 +71,7 @@ impl Columns {
         };
         for (name, subnets) in zones {
             let mut subnets = Vec::from_iter(subnets);
-            subnets.order_by_key(|(id, _)| topology[*id].private);
+            subnets.sort_by_key(|(id, _)| topology[*id].private);
             let first = all.subnets.len();
             for (id, pools) in subnets {
                 all.add_subnet(topology, id, pools, words);

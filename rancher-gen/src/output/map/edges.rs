@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::{IpNet, Ipv4Net};
 use rancher_topology::Topology;
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::flow::{FlowEndpoint, FlowId, Reason, Route};
 use rancher_topology::policy::RulePeer;
 use rancher_topology::scalar::{PortRange, Ports};
@@ -87,7 +86,7 @@ fn client_rows(topology: &Topology, client: FlowEndpoint) -> BTreeSet<Subject> {
     match client {
         // The job runs on the node. An arrow from its service would claim that the container can reach the storage.
         FlowEndpoint::Service(job) if topology.is_backup_job(job) => {
-            topology[job].placement.iter().map(|node| Subject::Pool(topology[*node].pool)).collect_btree()
+            topology[job].placement.iter().map(|node| Subject::Pool(topology[*node].pool)).collect()
         }
         _ => [Subject::of(topology, client, Subject::FromInternet)].into(),
     }
@@ -100,7 +99,7 @@ impl Links {
         let named: BTreeMap<IpNet, Subject> = topology
             .external_ids()
             .flat_map(|id| topology[id].addresses.iter().map(move |range| (*range, Subject::External(id))))
-            .collect_btree();
+            .collect();
         let mut access: BTreeMap<Subject, BTreeMap<Subject, BTreeSet<Ports>>> = BTreeMap::new();
         for server in servers(topology) {
             for opening in
@@ -147,7 +146,7 @@ impl Links {
             Some(Edge { from: *positions.get(&from)?, to: *positions.get(&to)?, traffic })
         };
         let mut all: Vec<Edge> = self.between.into_iter().filter_map(edge).collect();
-        all.order_by_key(|edge| (edge.from, edge.to));
+        all.sort_by_key(|edge| (edge.from, edge.to));
         all
     }
 }

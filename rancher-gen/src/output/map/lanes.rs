@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::edges::Edge;
-use rancher_topology::collections::OrderByKey as _;
 
 /// A client with more servers than this can have one trunk for them. Otherwise a monitor would need a lane for each row.
 const MOST_SEPARATE_SERVERS: usize = 3;
@@ -40,7 +39,7 @@ impl Trunk {
 /// Bundles the arrows, and gives the short trunks the inner lanes.
 pub(super) fn trunks(edges: &[Edge]) -> Vec<Trunk> {
     let mut trunks = bundled(edges);
-    trunks.order_by_key(|trunk| trunk.bottom - trunk.top);
+    trunks.sort_by_key(|trunk| trunk.bottom - trunk.top);
     let mut lanes: Vec<BTreeSet<(usize, usize)>> = Vec::new();
     for trunk in &mut trunks {
         // One trunk can end at the row where the next one starts, because `rank_at` keeps them apart.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::scalar::Ports;
 
 use super::columns::{Column, Columns};
@@ -124,7 +123,7 @@ impl Layout {
     /// Gives the next row the height for its text and its lines, and stacks the lines around its middle.
     fn place_row(&mut self, row: usize) {
         let mut lines: Vec<_> = self.lines.range_mut((row, 0)..(row + 1, 0)).collect();
-        lines.order_by_key(|((_, trunk), _)| self.trunks[*trunk].rank_at(row));
+        lines.sort_by_key(|((_, trunk), _)| self.trunks[*trunk].rank_at(row));
         let room = |line: &RowLine| if line.ports.is_some() { INCOMING_LINE } else { OUTGOING_LINE };
         let stack = lines.iter().map(|(_, line)| room(line)).sum::<usize>() + OUTGOING_LINE;
         let height = ROW.max(self.labels[row].height() + 14).max(stack + 4);

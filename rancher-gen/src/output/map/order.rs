@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 
 use super::edges::Traffic;
 use super::rows::Subject;
@@ -24,7 +23,7 @@ pub(super) fn ordered(
     let position = |subject: &Subject| subjects.binary_search(subject).ok();
     // The declared flows of a client decide its position, whatever else the rules allow it.
     let declared: BTreeSet<Subject> =
-        between.iter().filter(|(_, own)| !own.flows.is_empty()).map(|((from, _), _)| *from).collect_btree();
+        between.iter().filter(|(_, own)| !own.flows.is_empty()).map(|((from, _), _)| *from).collect();
     let deciding =
         between.iter().filter(|((from, _), own)| !own.flows.is_empty() || !declared.contains(from));
     let edges: Vec<(usize, usize)> =
@@ -61,7 +60,7 @@ fn sections(subjects: &[Subject], edges: &[(usize, usize)]) -> Vec<u8> {
 /// Returns the rows by section. Within one, an arrow points up only if it closes a cycle.
 fn arranged(sections: &[u8], edges: &[(usize, usize)]) -> Vec<usize> {
     let mut order = clients_first(sections.len(), edges);
-    order.order_by_key(|row| sections[*row]);
+    order.sort_by_key(|row| sections[*row]);
     let mut positions = vec![0; order.len()];
     for (position, row) in order.iter().enumerate() {
         positions[*row] = position;

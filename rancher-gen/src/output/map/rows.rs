@@ -4,8 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 use ipnet::IpNet;
-use rancher_topology::collections::CollectBTree as _;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::document::{LoadBalancerKind, Provider};
 use rancher_topology::failure::Simulation;
 use rancher_topology::flow::FlowEndpoint;
@@ -134,7 +132,7 @@ impl Subject {
 pub(super) fn subjects(topology: &Topology, links: &Links) -> Vec<Subject> {
     let endpoints = topology.external_ids().filter(|id| !topology[*id].is_internet()).map(Subject::External);
     let linked = links.between.keys().flat_map(|(from, to)| [*from, *to]);
-    servers(topology).chain(endpoints).chain(linked).collect_btree::<BTreeSet<_>>().into_iter().collect()
+    servers(topology).chain(endpoints).chain(linked).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 impl Row {
@@ -263,7 +261,7 @@ fn only_for(topology: &Topology, service: ServiceId) -> Option<String> {
         return None;
     }
     let clients = rules.iter().flat_map(|(_, rule)| &rule.settings.clients);
-    let names: BTreeSet<&str> = clients.map(|client| client.name.as_str()).collect_btree();
+    let names: BTreeSet<&str> = clients.map(|client| client.name.as_str()).collect();
     Some(format!("only for {}", names.into_iter().collect::<Vec<_>>().join(", ")))
 }
 
@@ -279,7 +277,7 @@ fn short_image(image: &str) -> String {
 fn status(simulation: &Simulation<'_>, subject: Subject) -> [String; 2] {
     let topology = simulation.topology();
     let count = subject.nodes(topology).len();
-    let zones: BTreeSet<_> = subnets(topology, subject).iter().map(|id| &topology[*id].zone).collect_btree();
+    let zones: BTreeSet<_> = subnets(topology, subject).iter().map(|id| &topology[*id].zone).collect();
     let needs = |needed| format!("needs {}", part(needed, count));
     match subject {
         _ if subject.is_outside() => ["outside".to_owned(), String::new()],
@@ -312,7 +310,7 @@ pub(super) fn add_domains(topology: &Topology, positions: &BTreeMap<Subject, usi
     let mut routes = topology.domain_routes();
     // The default service of a listener also gets the remaining paths of other sites.
     // A service that has a domain does not list those sites.
-    routes.order_by_key(|route| route.action == RouteAction::FallBack);
+    routes.sort_by_key(|route| route.action == RouteAction::FallBack);
     let mut rows_with_own_domain = BTreeSet::new();
     let mut rows_of_addresses: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
     let mut served_domains = BTreeSet::new();
@@ -359,7 +357,7 @@ pub(super) fn add_findings(
     let defined: BTreeMap<usize, usize> = positions
         .iter()
         .filter_map(|(subject, row)| Some((definition(subject.span(topology)?)?, *row)))
-        .collect_btree();
+        .collect();
     let row_of = |member: &Member| {
         positions.get(&match *member {
             Member::Pool(id) => Subject::Pool(id),
@@ -371,7 +369,7 @@ pub(super) fn add_findings(
     let groups = topology.groups.iter().zip(&analysis.policy.groups);
     let members: BTreeMap<usize, &[Member]> = groups
         .filter_map(|(written, own)| Some((definition(written.span)?, own.members.as_slice())))
-        .collect_btree();
+        .collect();
     for (position, finding) in report.findings.iter().enumerate() {
         let starts: Vec<usize> = finding.labels.iter().filter_map(|label| definition(label.span)).collect();
         let mut own: IndexSet<usize> =

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use ipnet::IpNet;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::policy::{EffectiveRule, GroupRef, Member, RulePeer};
 use rancher_topology::scalar::{PortRange, Ports, Protocol, Traffic};
@@ -24,7 +23,7 @@ pub(super) fn openings<'t>(analysis: &Analysis<'t>, subject: Subject) -> Vec<Ope
     let (policy, sockets) = (analysis.policy, sockets(analysis, subject));
     let members = members(analysis.topology, subject);
     let groups: BTreeSet<GroupRef> =
-        members.into_iter().flat_map(|one| policy.groups_of(one)).copied().collect_btree();
+        members.into_iter().flat_map(|one| policy.groups_of(one)).copied().collect();
     let rules =
         groups.into_iter().flat_map(|group| policy[group].inbound.iter().map(move |rule| (group, rule)));
     let opening = |(group, rule): (GroupRef, &'t EffectiveRule)| {

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::scalar::{Ports, Protocol};
 
 use crate::output::docs::many;
@@ -59,7 +58,7 @@ impl<'t> Words<'t> {
 /// Lists ports in about `room` characters, and counts the rest. TCP is not named.
 pub(super) fn ports(all: &[Ports], room: usize) -> String {
     let mut all = all.to_vec();
-    all.order_by_key(|one| (one.protocol, one.range.first(), std::cmp::Reverse(one.range.last())));
+    all.sort_by_key(|one| (one.protocol, one.range.first(), std::cmp::Reverse(one.range.last())));
     all.dedup_by(|next, kept| next.protocol == kept.protocol && kept.range.contains(next.range.last()));
     let mut text = String::new();
     for (position, one) in all.iter().enumerate() {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Naming;
 use rancher_topology::topology::Rancher1;
 use rancher_topology::topology::{
@@ -90,7 +89,7 @@ fn rows(
 ) -> Result<Vec<Row>, Unquotable> {
     // The server creates the overlay's network agents in every environment, outside any stack.
     let carriers: BTreeSet<ServiceId> =
-        topology.overlays.iter().flat_map(|overlay| &overlay.carried_by).copied().collect_btree();
+        topology.overlays.iter().flat_map(|overlay| &overlay.carried_by).copied().collect();
     let started: Vec<ServiceId> = topology
         .service_ids()
         .filter(|id| topology[*id].started_by == StartedBy::Starter(starter) && !carriers.contains(id))
@@ -106,7 +105,7 @@ fn rows(
         }
         own.push(row);
     }
-    let names: BTreeSet<&str> = started.iter().map(|id| topology[*id].role.as_str()).collect_btree();
+    let names: BTreeSet<&str> = started.iter().map(|id| topology[*id].role.as_str()).collect();
     let mut rows = selectors(topology, &names, &own)?;
     rows.append(&mut own);
     Ok(rows)

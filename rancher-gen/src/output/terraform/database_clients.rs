@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::Ipv4Net;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{Database, NodeId};
 use serde::Serialize;
@@ -64,8 +63,7 @@ impl Clients {
         };
         let servers: Vec<Server> = databases.map(|database| server(topology, database)).collect();
         let users = servers.iter().flat_map(|own| &own.users);
-        let holders: BTreeMap<_, _> =
-            users.map(|user| (user.password.to_string(), &user.holders)).collect_btree();
+        let holders: BTreeMap<_, _> = users.map(|user| (user.password.to_string(), &user.holders)).collect();
         let mut clients = Self {
             administrators: Grant::grouped(servers.iter().map(|own| (own.label.clone(), &own.creators))),
             generators: Grant::grouped(holders.into_iter()),

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::topology::{EnvironmentValue, NodeId, Service};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -38,7 +37,7 @@ impl Digests {
             ((*name).to_owned(), short(&lines.collect::<Vec<_>>().join("\n")))
         };
         let services: BTreeMap<_, _> =
-            topology.service_ids().map(|id| (id, of_service(&topology[id]))).collect_btree();
+            topology.service_ids().map(|id| (id, of_service(&topology[id]))).collect();
         let of_node = |id: NodeId| {
             let (node, pool) = (&topology[id], topology.pool_of(id));
             let disk = pool.data_disk.as_ref().map(|own| &own.mount);

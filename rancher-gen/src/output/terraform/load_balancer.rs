@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Scheme;
 use rancher_topology::policy::Member;
 use rancher_topology::scalar::Name;
@@ -170,7 +169,7 @@ fn distinct(balancers: &[topology::LoadBalancer]) -> Vec<Certificate> {
         .iter()
         .flat_map(|balancer| &balancer.listeners)
         .flat_map(|listener| listener.certificate.iter().chain(&listener.extra_certificates))
-        .collect_btree();
+        .collect();
     names
         .into_iter()
         .map(|name| Certificate {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::ListenerProtocol;
 use rancher_topology::topology::{self, AwsAction, AwsRule, LoadBalancer, NodeId, RuleSettings, TargetGroup};
 use serde::Serialize;
@@ -209,7 +208,7 @@ pub(super) fn chains(topology: &Topology, balancer: &LoadBalancer) -> Vec<Vec<St
             names().flat_map(|name| keys.iter().map(move |key| address(resource, name, Some(key)))).collect(),
         );
     };
-    let mut taken: BTreeSet<String> = balancer.target_groups().map(TargetGroup::key).collect_btree();
+    let mut taken: BTreeSet<String> = balancer.target_groups().map(TargetGroup::key).collect();
     for group in balancer.target_groups() {
         let mut keys = group.former_keys(topology);
         keys.retain(|key| taken.insert(key.clone()));

@@ -30,7 +30,6 @@ mod vpc;
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::document::Provider;
 use rancher_topology::policy::{GroupRef, Member};
 use rancher_topology::scalar::{Name, Text};
@@ -206,7 +205,7 @@ impl Output for Terraform {
 fn note_zones(topology: &Topology, out: &mut Rendering) {
     let zones = topology.domains().into_values().map(|(domain, _)| &domain.zone);
     let assumed: BTreeSet<String> =
-        zones.filter(|zone| zone.is_assumed()).map(|zone| zone.value.to_string()).collect_btree();
+        zones.filter(|zone| zone.is_assumed()).map(|zone| zone.value.to_string()).collect();
     for zone in assumed.iter().filter(|zone| zone.matches('.').count() > 1) {
         out.note(format!("terraform: Route 53 needs the zone {zone}. If your zone has another name, write `zone` beside `domain`"));
     }

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::policy::{GroupRef, RulePeer, SecurityPolicy};
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::Described;
@@ -118,7 +117,7 @@ fn groups(topology: &Topology, policy: &SecurityPolicy) -> Vec<Chain> {
     for id in policy.group_refs().filter(|id| topology.existing_group(*id).is_none()) {
         chains.push(names(id).map(|name| address("aws_security_group", name, None)).collect());
         for (resource, word, rules) in directions(&policy[id]) {
-            let distinct: BTreeSet<_> = rules.iter().map(|rule| (rule.traffic, rule.peer)).collect_btree();
+            let distinct: BTreeSet<_> = rules.iter().map(|rule| (rule.traffic, rule.peer)).collect();
             for (traffic, peer) in distinct {
                 let rule = |group: &Name, peer: &str| {
                     address(resource, group, Some(&format!("{traffic} {word} {peer}")))

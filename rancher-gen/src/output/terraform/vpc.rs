@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::policy::Member;
 use rancher_topology::topology::{PoolId, partition};
 use serde::Serialize;
@@ -41,7 +40,7 @@ pub(super) fn view(topology: &Topology, region: &str) -> Result<Vpc, Unquotable>
         ids.filter_map(|id| Some((id, topology[id].zone.as_deref()?)))
     };
     let routes: BTreeMap<_, _> =
-        private().filter_map(|(id, zone)| Some((zone, topology.nat_zone(id)?.to_string()))).collect_btree();
+        private().filter_map(|(id, zone)| Some((zone, topology.nat_zone(id)?.to_string()))).collect();
     let gateways = topology.nat_gateways().into_iter();
     let services =
         || topology.vpc_endpoint_services().map(|service| (service, service_name(region, service)));

@@ -11,7 +11,6 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::audit::{LiveGroup, LiveResource};
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::{Diagnostic, Span};
 use serde_json::Value;
 
@@ -83,7 +82,7 @@ pub fn managed(text: &str) -> BTreeMap<String, (String, Value)> {
         .into_iter()
         .filter(|one| !is_elsewhere(one) && one["deposed_key"].is_null())
         .map(entry)
-        .collect_btree()
+        .collect()
 }
 
 /// Collects the resources of a module and its descendants.
@@ -99,7 +98,7 @@ fn once_each(resources: Vec<&Value>) -> Vec<&Value> {
     let (read, mut all): (Vec<&Value>, Vec<&Value>) =
         resources.into_iter().partition(|one| is_elsewhere(one));
     let key = |one: &Value| Some((kind(one).to_owned(), one["values"]["id"].as_str()?.to_owned()));
-    let mut known: BTreeSet<(String, String)> = all.iter().filter_map(|one| key(one)).collect_btree();
+    let mut known: BTreeSet<(String, String)> = all.iter().filter_map(|one| key(one)).collect();
     all.extend(read.into_iter().filter(|one| key(one).is_none_or(|key| known.insert(key))));
     all
 }

@@ -5,7 +5,6 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex};
 
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::flow::{PortOwner, bindings_at};
 use rancher_topology::scalar::ListenerPort;
 use rancher_topology::topology::{LoadBalancer, NodeId, TargetGroup};
@@ -74,7 +73,7 @@ impl AwsBalancers {
         instances: &BTreeMap<Ipv4Addr, String>,
     ) -> Self {
         let addresses: BTreeMap<&String, Ipv4Addr> =
-            deployment.nodes.iter().map(|node| (&node.name, node.address)).collect_btree();
+            deployment.nodes.iter().map(|node| (&node.name, node.address)).collect();
         let groups = deployment.load_balancers.iter().map(|row| {
             let all =
                 || aws_balancers(topology).flat_map(|own| own.target_groups().map(move |group| (own, group)));

@@ -8,7 +8,6 @@ use std::fmt::Write as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rancher_topology::Topology;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
 
@@ -27,7 +26,7 @@ pub(super) fn script(deployment: &Deployment, topology: &Topology, tree: &Tree, 
     let mut text = include_str!("release.sh").to_owned();
     let nodes = Digests::of(tree).into_iter().flat_map(|all| all.nodes.into_values());
     for digest in
-        nodes.flat_map(|node| node.software.into_iter().chain([node.machine])).collect_btree::<BTreeSet<_>>()
+        nodes.flat_map(|node| node.software.into_iter().chain([node.machine])).collect::<BTreeSet<_>>()
     {
         let _ = writeln!(text, "# {digest}");
     }

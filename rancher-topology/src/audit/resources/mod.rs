@@ -13,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use fact::{Destination, Fact, Item, ResourceKind, Route, Value, Way};
 use model::{ExpectedResource, ExpectedValue, of_model};
 
-use crate::collections::CollectBTree as _;
 use crate::policy::SecurityPolicy;
 use crate::topology::Topology;
 
@@ -98,7 +97,7 @@ pub fn resources(topology: &Topology, policy: &SecurityPolicy, live: &[LiveResou
         }
     }
     let mut names: BTreeMap<&str, &str> =
-        live.iter().map(|one| (one.id.as_str(), one.name.as_str())).collect_btree();
+        live.iter().map(|one| (one.id.as_str(), one.name.as_str())).collect();
     for (expected, at) in model.iter().zip(&pairs) {
         names.extend(at.map(|at| (live[at].id.as_str(), expected.name.as_str())));
     }
@@ -110,7 +109,7 @@ pub fn resources(topology: &Topology, policy: &SecurityPolicy, live: &[LiveResou
                     Item::Resource(id) => Item::Word((*names.get(&**id).unwrap_or(&&**id)).to_owned()),
                     other => other.clone(),
                 })
-                .collect_btree(),
+                .collect(),
         ),
         other => other.clone(),
     };
@@ -129,7 +128,7 @@ pub fn resources(topology: &Topology, policy: &SecurityPolicy, live: &[LiveResou
             }
         }
     }
-    let used: BTreeSet<usize> = pairs.into_iter().flatten().collect_btree();
+    let used: BTreeSet<usize> = pairs.into_iter().flatten().collect();
     let mut unclear = Vec::new();
     for (at, one) in live.iter().enumerate() {
         let is_ours = used.contains(&at);
@@ -164,7 +163,7 @@ fn pairs(model: &[ExpectedResource], live: &[LiveResource]) -> Vec<Option<usize>
         both.or_else(|| by_name.get(&(one.kind, one.name.as_str())).copied())
     };
     let mut pairs: Vec<Option<usize>> = model.iter().map(named).collect();
-    let mut used: BTreeSet<usize> = pairs.iter().flatten().copied().collect_btree();
+    let mut used: BTreeSet<usize> = pairs.iter().flatten().copied().collect();
     for (one, pair) in model.iter().zip(&mut pairs).filter(|(_, pair)| pair.is_none()) {
         *pair = with_key(one).filter(|at| used.insert(*at));
     }

@@ -6,7 +6,6 @@ use ipnet::Ipv4Net;
 
 use super::fact::{Destination, Fact, Item, ResourceKind, Route, Value, Way};
 use super::load_balancer_v2;
-use crate::collections::CollectBTree as _;
 use crate::document::Scheme;
 use crate::policy::{Member, SecurityPolicy};
 use crate::scalar::{Duration, Name};
@@ -87,7 +86,7 @@ pub(super) fn of_model(topology: &Topology, policy: &SecurityPolicy) -> Vec<Expe
 }
 
 pub(super) fn words<T: ToString>(all: impl IntoIterator<Item = T>) -> Value {
-    Value::All(all.into_iter().map(|one| Item::Word(one.to_string())).collect_btree())
+    Value::All(all.into_iter().map(|one| Item::Word(one.to_string())).collect())
 }
 
 fn subnet(topology: &Topology, id: SubnetId) -> ExpectedResource {
@@ -116,7 +115,7 @@ fn routes(topology: &Topology) -> ExpectedValue {
     });
     // One explicit public setting makes the route explicit. Its absence is explicit only if all settings are.
     let assumed = if is_public { defaults.all(|open| open) } else { defaults.any(|open| open) };
-    ExpectedValue { value: Value::All(route.into_iter().collect_btree()), assumed }
+    ExpectedValue { value: Value::All(route.into_iter().collect()), assumed }
 }
 
 pub(super) fn names_of(topology: &Topology, subnets: &[SubnetId]) -> Value {
@@ -166,8 +165,8 @@ fn load_balancer(topology: &Topology, policy: &SecurityPolicy, id: LoadBalancerI
         (Fact::Subnets, known(&balancer.subnets, |subnets| names_of(topology, subnets))),
         (Fact::Groups, groups_of(topology, policy, Member::LoadBalancer(id))),
         (Fact::Targets, stated(words(balancer.targets.iter().map(|node| &topology[*node].name)))),
-        (Fact::Listeners, stated(Value::All(listeners.collect_btree()))),
-        (Fact::ProxyProtocol, stated(Value::All(policies.collect_btree()))),
+        (Fact::Listeners, stated(Value::All(listeners.collect()))),
+        (Fact::ProxyProtocol, stated(Value::All(policies.collect()))),
         (Fact::HealthCheck, known(&balancer.health_check, |target| Value::Word(target.to_string()))),
         (Fact::ConnectionDraining, assumed(Value::Flag(true))),
         (Fact::DrainingTimeout, assumed(Value::Number(300))),
@@ -215,6 +214,6 @@ fn database(topology: &Topology, policy: &SecurityPolicy, id: DatabaseId) -> Exp
     ExpectedResource {
         kind: ResourceKind::Database,
         name: database.name.to_ascii_lowercase(),
-        facts: facts.into_iter().chain(optional).collect_btree(),
+        facts: facts.into_iter().chain(optional).collect(),
     }
 }

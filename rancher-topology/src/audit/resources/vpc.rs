@@ -4,7 +4,6 @@ use ipnet::Ipv4Net;
 
 use super::fact::{Destination, Fact, Item, ResourceKind, Route, Value, Way};
 use super::model::{ExpectedResource, ExpectedValue, assumed, known, names_of, stated, words};
-use crate::collections::CollectBTree as _;
 use crate::topology::{SubnetId, Topology};
 
 pub(super) fn resources(topology: &Topology) -> impl Iterator<Item = ExpectedResource> {
@@ -55,5 +54,5 @@ pub(super) fn routes(topology: &Topology, subnet: SubnetId) -> ExpectedValue {
             way: Way::NatGateway(zone.to_string()),
         })
     });
-    known(&topology.network.nat, |_| Value::All(route.into_iter().collect_btree()))
+    known(&topology.network.nat, |_| Value::All(route.into_iter().collect()))
 }

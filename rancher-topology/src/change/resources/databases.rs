@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::renames::removed;
 use super::{Comparison, DescribedChange, Effect, Resource, Setting, changed, kept};
 use crate::change::ends;
-use crate::collections::CollectBTree as _;
 use crate::provider::aws::has_data_tiering;
 use crate::scalar::Name;
 use crate::topology::{Address, Database, DatabaseId, NEW_CACHE_PASSWORD};
@@ -89,7 +88,7 @@ impl Comparison<'_> {
     }
 
     fn settings(&mut self, was: &Database, is: &Database) {
-        let names: BTreeSet<&String> = was.settings.keys().chain(is.settings.keys()).collect_btree();
+        let names: BTreeSet<&String> = was.settings.keys().chain(is.settings.keys()).collect();
         for name in names {
             let [before, after] = [was, is].map(|database| database.settings.get(name));
             if before == after {

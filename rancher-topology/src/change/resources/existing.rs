@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::{Comparison, DescribedChange, Effect};
-use crate::collections::CollectBTree as _;
 use crate::policy::{GroupRef, RulePeer, SecurityPolicy};
 use crate::scalar::ResourceId;
 use crate::topology::Topology;
@@ -19,7 +18,7 @@ fn rules(topology: &Topology, policy: &SecurityPolicy, id: GroupRef) -> BTreeSet
             topology.existing_group(id).map_or_else(|| policy[id].name.to_string(), ToString::to_string)
         }
     };
-    all.map(|(word, rule)| format!("{} {word} {}", rule.traffic, peer(rule.peer))).collect_btree()
+    all.map(|(word, rule)| format!("{} {word} {}", rule.traffic, peer(rule.peer))).collect()
 }
 
 impl Comparison<'_> {

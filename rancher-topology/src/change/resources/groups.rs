@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::renames::removed;
 use super::{Cause, Comparison, Effect, Resource, by_names, kept};
-use crate::collections::CollectBTree as _;
 use crate::policy::{Direction, EffectiveGroup, EffectiveRule, GroupRef, RulePeer, SecurityPolicy};
 
 impl Comparison<'_> {
@@ -19,9 +18,8 @@ impl Comparison<'_> {
                 .filter(|id| self.new.existing_group(*id).is_none())
                 .map(|id| (&new[id].name, &former[id.position()], id)),
         );
-        let ports = |group: &EffectiveGroup| {
-            group.inbound.iter().map(|rule| rule.traffic).collect_btree::<BTreeSet<_>>()
-        };
+        let ports =
+            |group: &EffectiveGroup| group.inbound.iter().map(|rule| rule.traffic).collect::<BTreeSet<_>>();
         let same_ports = |was: GroupRef, is: GroupRef| ports(&old[was]) == ports(&new[is]);
         let same_members = |was: GroupRef, is: GroupRef| old[was].members == new[is].members;
         let same_both = |was, is| same_ports(was, is) && same_members(was, is);
@@ -35,9 +33,9 @@ impl Comparison<'_> {
                 stated.map(|group| (&group.name, &group.renamed_from)),
             );
         }
-        let same: BTreeMap<GroupRef, GroupRef> = kept(&pairs).collect_btree();
+        let same: BTreeMap<GroupRef, GroupRef> = kept(&pairs).collect();
         let distinct = |rules: &[EffectiveRule]| {
-            rules.iter().map(|rule| (rule.traffic, rule.peer)).collect_btree::<BTreeSet<_>>()
+            rules.iter().map(|rule| (rule.traffic, rule.peer)).collect::<BTreeSet<_>>()
         };
         for (was, is) in same.iter().map(|(before, after)| (&old[*before], &new[*after])) {
             if self.add(

@@ -6,7 +6,6 @@ use std::net::Ipv4Addr;
 use ipnet::IpNet;
 
 use super::{Cause, Comparison, Effect, Resource, kept};
-use crate::collections::CollectBTree as _;
 use crate::document::Deploy;
 use crate::policy::{Endpoints, HostPolicy, SecurityPolicy, host_policies, reaches_systems_manager};
 use crate::scalar::{PortNumber, Protocol};
@@ -23,7 +22,7 @@ impl Comparison<'_> {
         let earlier: BTreeMap<NodeId, NodeId> = kept(&self.machines())
             .filter(|(before, after)| self.replaces_node(*before, *after).is_none())
             .map(|(before, after)| (after, before))
-            .collect_btree();
+            .collect();
         let blocked_before = was.blocked(|_| None);
         for node in is.blocked(|node| earlier.get(&node).map(|before| was.pool(old[*before].pool))) {
             if earlier.get(&node).is_some_and(|before| !blocked_before.contains(before)) {
@@ -116,7 +115,7 @@ impl<'t> Logins<'t> {
             let (open, count) = (self.nodes.difference(&closed), blocked.len());
             blocked.retain(|_, passing| !passing.meets(&open));
             if blocked.len() == count {
-                return blocked.into_keys().collect_btree();
+                return blocked.into_keys().collect();
             }
         }
     }

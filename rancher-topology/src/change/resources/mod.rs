@@ -31,7 +31,6 @@ pub use renames::{FormerNames, MissingRename};
 
 use super::ends::{Pair, by_names};
 use super::kept;
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::document::Provider;
 use crate::flow::FlowGraph;
 use crate::policy::Direction;
@@ -253,7 +252,7 @@ impl ResourceChanges {
             let cause = changed(Setting::Provider, &*old.network.provider, &*new.network.provider);
             comparison.add(&Resource::Network(old.network.name.clone()), Effect::Deleted, cause);
         }
-        comparison.found.changes.order_by_key(|change| change.effect);
+        comparison.found.changes.sort_by_key(|change| change.effect);
         comparison.found
     }
 
@@ -297,7 +296,7 @@ pub fn lost_machines(old: &Topology, new: &Topology) -> BTreeSet<NodeId> {
     let lost = |(before, after): Pair<NodeId>| {
         before.filter(|before| after.is_none_or(|after| comparison.replaces_node(*before, after).is_some()))
     };
-    comparison.machines().into_iter().filter_map(lost).collect_btree()
+    comparison.machines().into_iter().filter_map(lost).collect()
 }
 
 fn is_on_aws(topology: &Topology) -> bool {
@@ -334,7 +333,7 @@ impl<'t> Comparison<'t> {
             Self { old, new, subnets, kept_subnets: BTreeMap::new(), found: ResourceChanges::default() };
         own.kept_subnets = kept(&own.subnets)
             .filter(|(before, after)| own.replaces_subnet(*before, *after).is_none())
-            .collect_btree();
+            .collect();
         own
     }
 

@@ -6,7 +6,6 @@ use super::{
     Cause, Comparison, DescribedChange, Effect, FormerNames, MissingRename, Pair, Resource, ResourceChange,
     Setting, by_names, changed,
 };
-use crate::collections::CollectBTree as _;
 use crate::product::{Kept, data_folders, is_disposable, stored_data};
 use crate::scalar::Name;
 use crate::topology::{NodeId, PoolId, ServiceId};
@@ -35,9 +34,9 @@ impl Comparison<'_> {
     pub(super) fn nodes(&mut self) {
         let (old, new) = (self.old, self.new);
         let pairs = self.machines();
-        let holders: BTreeMap<_, _> = old.node_ids().map(|id| (old[id].address, id)).collect_btree();
+        let holders: BTreeMap<_, _> = old.node_ids().map(|id| (old[id].address, id)).collect();
         let removed: BTreeSet<NodeId> =
-            pairs.iter().filter(|pair| pair.1.is_none()).filter_map(|pair| pair.0).collect_btree();
+            pairs.iter().filter(|pair| pair.1.is_none()).filter_map(|pair| pair.0).collect();
         let mut renamed = BTreeMap::new();
         for (before, after) in pairs {
             let Some(after) = after else { continue };
@@ -63,7 +62,7 @@ impl Comparison<'_> {
             let cause = if renamed.contains_key(&before) { Cause::Renamed } else { Cause::Removed };
             self.loses_disk(before, None, Effect::Deleted, cause);
         }
-        for pool in renamed.values().map(|id| new[*id].pool).collect_btree::<BTreeSet<_>>() {
+        for pool in renamed.values().map(|id| new[*id].pool).collect::<BTreeSet<_>>() {
             match self.former_names(pool, &renamed) {
                 Some(former) => {
                     self.found.renames.push(MissingRename { place: format!("nodes.{}", new[pool].name), former });
@@ -91,7 +90,7 @@ impl Comparison<'_> {
         };
         let disk = old.pool_of(before).data_disk.as_ref().filter(|_| after.is_some_and(is_kept));
         let services: BTreeSet<ServiceId> =
-            old.instances_on(before).iter().map(|id| old[*id].service).collect_btree();
+            old.instances_on(before).iter().map(|id| old[*id].service).collect();
         let stores = |id: &ServiceId| {
             let now = new.service_named(&old[*id].name);
             let counts = |path: &str| {

@@ -8,7 +8,6 @@ use ipnet::Ipv4Net;
 use super::load_balancers::resource;
 use super::{Cause, Comparison, Effect, Setting, kept};
 use crate::change::ends;
-use crate::collections::CollectBTree as _;
 use crate::document::Deploy;
 use crate::flow::{FlowEndpoint, FlowGraph, services_on_port};
 use crate::policy::{HostPolicy, SecurityPolicy, host_policies};
@@ -83,7 +82,7 @@ impl Comparison<'_> {
     /// A node that installs itself gets requests before the other nodes know its address.
     fn new_targets(&mut self, firewalls: &[HostPolicy]) {
         let (old, new) = (self.old, self.new);
-        let known: BTreeSet<_> = old.nodes.iter().map(|node| node.address).collect_btree();
+        let known: BTreeSet<_> = old.nodes.iter().map(|node| node.address).collect();
         let targets = new.load_balancers.iter().flat_map(|balancer| &balancer.targets);
         let targets: Vec<_> =
             targets.map(|id| &new[*id]).filter(|node| !known.contains(&node.address)).collect();
@@ -109,7 +108,7 @@ impl Comparison<'_> {
 /// Returns the nodes with a service on a port, by their addresses.
 fn serving(topology: &Topology, port: u16) -> BTreeMap<Ipv4Addr, NodeId> {
     let nodes = services_on_port(topology, port).into_iter().flat_map(|id| &topology[id].placement);
-    nodes.map(|node| (topology[*node].address, *node)).collect_btree()
+    nodes.map(|node| (topology[*node].address, *node)).collect()
 }
 
 fn names(topology: &Topology, group: &TargetGroup) -> String {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::document::{Product, Quorum};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -109,7 +108,7 @@ fn check_workers(cx: &Context<'_>, findings: &mut Findings) {
 fn check_replicas(cx: &Context<'_>, findings: &mut Findings) {
     for (id, written) in cx.topology.service_ids().zip(cx.document.services.values()) {
         let service = &cx.topology[id];
-        let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
+        let nodes: BTreeSet<_> = service.placement.iter().collect();
         if written.domain.is_empty() || nodes.len() < 2 || may_be_cluster(cx.topology, id) {
             continue;
         }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::fix::word;
 use crate::lint::{Context, Findings, Found, Lint};
@@ -75,7 +74,7 @@ fn with_host_name(cx: &Context<'_>, id: ServiceId, finding: Diagnostic, first: &
     let mut help = format!("write `hostname: {value}` in `{owner}`");
     let mut edits = vec![Edit::set(None, ["services", owner, "hostname"], value)];
     if service.product.is_none() {
-        let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
+        let nodes: BTreeSet<_> = service.placement.iter().collect();
         let hosts = nodes
             .into_iter()
             .map(|node| word(&format!("{}:{}", topology[*node].name, topology[*node].address)));

@@ -18,7 +18,6 @@ mod volume_hides_release;
 use std::collections::BTreeSet;
 
 use super::{Context, Family};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
@@ -52,7 +51,7 @@ pub const FAMILY: Family = Family {
 /// `None` if several of its containers run on one node: they would share the folder.
 fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> Option<(String, Vec<Edit>)> {
     let service = &cx.topology[id];
-    let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
+    let nodes: BTreeSet<_> = service.placement.iter().collect();
     if nodes.len() < service.placement.len() {
         return None;
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::databases;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 
@@ -44,7 +43,7 @@ security-groups:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let zones: BTreeSet<&str> =
-        cx.topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect_btree();
+        cx.topology.subnets.iter().filter_map(|subnet| subnet.zone.as_deref()).collect();
     if zones.len() < 2 {
         return;
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::lint::{Found, Lint};
 use crate::scalar::{Bucket, Storage};
@@ -45,7 +44,7 @@ fn buckets(topology: &Topology) -> BTreeMap<&Bucket, (Span, bool)> {
     let read = pools().flat_map(|(own, span)| own.read_buckets.iter().map(move |name| (name, (span, false))));
     let written =
         pools().flat_map(|(own, span)| own.write_buckets.iter().map(move |name| (name, (span, true))));
-    read.chain(written).collect_btree()
+    read.chain(written).collect()
 }
 
 pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::document::Provider;
 use crate::lint::{Found, Lint};
@@ -69,7 +68,7 @@ pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnost
     let mut found = Vec::new();
     let share_vpc = first.network.id.is_some() && first.network.id == second.network.id;
     if share_vpc || [first, second].iter().all(|own| *own.network.provider == Provider::Plain) {
-        let taken: BTreeSet<String> = addresses(first).flat_map(|(all, ..)| all).collect_btree();
+        let taken: BTreeSet<String> = addresses(first).flat_map(|(all, ..)| all).collect();
         for (all, span, key) in addresses(second) {
             found.extend(all.iter().find(|address| taken.contains(*address)).map(|address| {
                 LINT.finding(format!("{both} both use the address {address}"), span)

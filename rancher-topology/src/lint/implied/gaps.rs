@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::servers::{self, Connection, Host, Servers};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::Provider;
 use crate::fix::{list, word};
@@ -115,7 +114,7 @@ impl<'c> Gaps<'c> {
             }
         };
         let all = pools.chain(other.map(|member| (member, peers.clone())));
-        all.filter(is_blocked).map(|(member, _)| member).collect_btree()
+        all.filter(is_blocked).map(|(member, _)| member).collect()
     }
 
     /// Returns the possible addresses of a connection's server.

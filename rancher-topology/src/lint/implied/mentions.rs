@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::addresses::{self, Address};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::lint::Context;
 use crate::topology::{ConfigFile, Database, EnvironmentValue, Probe, Service, ServiceId};
@@ -87,7 +86,7 @@ pub(crate) fn named_hosts(service: &Service) -> BTreeSet<String> {
     let all = variables.chain(files).chain([("", command.as_str())]);
     all.flat_map(|(name, text)| addresses::in_text(name, text))
         .map(|own| own.host.to_ascii_lowercase())
-        .collect_btree()
+        .collect()
 }
 
 /// Returns whether the name of a variable shows that the service passes the address on to browsers.

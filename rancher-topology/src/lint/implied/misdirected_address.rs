@@ -7,7 +7,6 @@ use super::addresses::Address;
 use super::gaps::Gaps;
 use super::mentions::{Mention, mentions};
 use super::servers::{Host, host_ports};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::document::{ProductPort, Provider};
 use crate::fix::word;
@@ -71,9 +70,7 @@ impl<'c> Listeners<'c> {
             let service = &cx.topology[id];
             let ranges =
                 service.listen.iter().map(|own| own.range).chain(service.publish.iter().map(|own| own.host));
-            for port in
-                ranges.filter(|own| own.len() == 1).map(PortRange::first).collect_btree::<BTreeSet<_>>()
-            {
+            for port in ranges.filter(|own| own.len() == 1).map(PortRange::first).collect::<BTreeSet<_>>() {
                 by_port.entry(port).or_default().push(id);
             }
         }

@@ -6,7 +6,6 @@ use super::addresses::Address;
 use super::gaps::{Declaration, Gaps};
 use super::mentions::{Mention, mentions};
 use super::servers::{self, Connection, Host};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::FlowEndpoint;
 use crate::lint::ports::{address_help, is_elsewhere};
@@ -145,7 +144,7 @@ pub(crate) fn declare_named(gaps: &Gaps<'_>, id: ServiceId, server: FlowEndpoint
     let (topology, client) = (gaps.cx.topology, FlowEndpoint::Service(id));
     let name = server.name(topology);
     let written = mentions(gaps.cx, id).into_iter().filter(|own| own.address.host == name);
-    let written: BTreeSet<u16> = written.filter_map(|own| own.address.port).collect_btree();
+    let written: BTreeSet<u16> = written.filter_map(|own| own.address.port).collect();
     let mut connections = match server {
         FlowEndpoint::Database(id) => {
             gaps.servers.connections(&Host::Database(id), &Address::of(name, topology[id].port))

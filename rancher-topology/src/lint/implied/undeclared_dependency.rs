@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::mentions::mentions;
 use super::servers::entry;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::fix::{list, word};
 use crate::flow::FlowEndpoint;
@@ -90,7 +89,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 fn undeclared_servers(cx: &Context<'_>, client: ServiceId) -> BTreeMap<ServiceId, (Span, Ports)> {
     let topology = cx.topology;
     let declared: BTreeSet<_> =
-        cx.flows.from(FlowEndpoint::Service(client)).map(|flow| flow.server).collect_btree();
+        cx.flows.from(FlowEndpoint::Service(client)).map(|flow| flow.server).collect();
     let mut servers = BTreeMap::new();
     // The names in a file can belong to its own upstreams, or to parts that are switched off.
     for mention in mentions(cx, client).into_iter().filter(|mention| mention.file.is_none()) {

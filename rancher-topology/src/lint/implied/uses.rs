@@ -6,7 +6,6 @@ use super::gaps::{Gaps, covers};
 use super::mentions::mentions;
 use super::servers::{Connection, Host};
 use super::{undeclared_connection, undeclared_node_connection};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::Provider;
 use crate::flow::{FlowEndpoint, FlowId};
@@ -62,7 +61,7 @@ pub(crate) fn blocked_servers(cx: &Context<'_>) -> BTreeSet<(FlowEndpoint, Ports
         .into_iter()
         .filter(|(client, connection)| gaps.is_gap(*client, connection))
         .map(|(_, connection)| (connection.server, connection.port))
-        .collect_btree()
+        .collect()
 }
 
 /// Returns the implied connections that the rules allow, although their clients do not declare them.
@@ -82,8 +81,7 @@ fn implied(gaps: &Gaps<'_>) -> Vec<(FlowEndpoint, Connection)> {
                 all.extend(possible.into_iter().map(|own| (service, own)));
             }
         }
-        let pools: BTreeSet<_> =
-            topology[id].placement.iter().map(|node| topology[*node].pool).collect_btree();
+        let pools: BTreeSet<_> = topology[id].placement.iter().map(|node| topology[*node].pool).collect();
         for own in
             undeclared_node_connection::connections(gaps, id).filter(|own| !gaps.is_declared(service, own))
         {
@@ -116,8 +114,7 @@ fn needed<'r>(
         Direction::Outbound => (clients, None, gaps.destination(&servers, connection)),
     };
     let members = own.iter().map(|node| Member::Pool(cx.topology[*node].pool)).chain(other);
-    let groups: BTreeSet<GroupRef> =
-        members.flat_map(|own| cx.policy.groups_of(own)).copied().collect_btree();
+    let groups: BTreeSet<GroupRef> = members.flat_map(|own| cx.policy.groups_of(own)).copied().collect();
     let rules = groups.into_iter().filter_map(|group| lists.get(&(group, direction))).flatten().copied();
     // A rule can also allow a database or a load balancer by its subnets.
     let is_peer = |rule: &StatedRule| {
@@ -131,7 +128,7 @@ fn needed<'r>(
         rules.filter(|rule| rule.traffic.admits(port.protocol, port.range) && is_peer(rule)).collect();
     let is_wider = |id: &FlowId| {
         let flow = &cx.flows[*id];
-        let nodes: BTreeSet<&NodeId> = gaps.nodes(flow.client).iter().collect_btree();
+        let nodes: BTreeSet<&NodeId> = gaps.nodes(flow.client).iter().collect();
         flow.crossing(cx.topology)
             .is_some_and(|(server, ports)| server == connection.server && covers(ports, port))
             && (flow.client == FlowEndpoint::Internet || clients.iter().all(|node| nodes.contains(node)))

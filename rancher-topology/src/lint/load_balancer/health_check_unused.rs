@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::balancers;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -52,8 +51,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 used.extend(listener.health_check.as_ref().or(inherited));
             }
         }
-        let ports: BTreeSet<u16> =
-            balancer.is.target_groups().map(|group| group.forward.port).collect_btree();
+        let ports: BTreeSet<u16> = balancer.is.target_groups().map(|group| group.forward.port).collect();
         let ports: Vec<String> = ports.iter().map(ToString::to_string).collect();
         // A check that was copied into the rule of a site keeps its location.
         for check in written.into_iter().filter(|check| used.iter().all(|copy| copy.span != check.span)) {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::balancers;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::document::{Scheme, Spanned};
 use crate::lint::rules::Written;
@@ -71,7 +70,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let pools = topology.pools.iter().flat_map(|pool| &pool.groups);
     let facing = topology.load_balancers.iter().filter(|balancer| *balancer.scheme == Scheme::InternetFacing);
     let shared: BTreeSet<GroupId> =
-        pools.chain(facing.flat_map(|balancer| &balancer.groups)).copied().collect_btree();
+        pools.chain(facing.flat_map(|balancer| &balancer.groups)).copied().collect();
     let mut reported: BTreeSet<GroupId> = BTreeSet::new();
     for balancer in balancers(cx) {
         let Some(scheme) = &balancer.declared.scheme else { continue };

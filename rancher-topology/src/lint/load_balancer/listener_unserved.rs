@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::{Balancer, parts};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::document::{Listener, Spanned};
 use crate::flow::Reason;
@@ -115,10 +114,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 findings.push(finding.help(format!("publish {socket} on {targets}")));
                 continue;
             }
-            let rules: BTreeSet<Span> = unserved
-                .iter()
-                .flat_map(|one| balancer.rules_only_for(cx, one.listen.port, port))
-                .collect_btree();
+            let rules: BTreeSet<Span> =
+                unserved.iter().flat_map(|one| balancer.rules_only_for(cx, one.listen.port, port)).collect();
             let listeners = unserved.iter().map(|listener| listener.span);
             findings.push(
                 finding
@@ -135,9 +132,9 @@ fn rules_for<'a>(
     balancer: &Balancer<'_>,
     port: u16,
 ) -> impl Iterator<Item = Span> + use<'a> {
-    let pools: BTreeSet<_> = balancer.is.targets.iter().map(|node| cx.topology[*node].pool).collect_btree();
+    let pools: BTreeSet<_> = balancer.is.targets.iter().map(|node| cx.topology[*node].pool).collect();
     let groups: BTreeSet<_> =
-        pools.into_iter().flat_map(|pool| cx.policy.groups_of(Member::Pool(pool))).collect_btree();
+        pools.into_iter().flat_map(|pool| cx.policy.groups_of(Member::Pool(pool))).collect();
     let (protocol, range) = (balancer.protocol, PortRange::single(port).ok());
     let rules = cx.admission.rules().iter().filter(move |rule| {
         let is_for_it = range.is_some_and(|range| rule.traffic.admits(protocol, range));
@@ -149,7 +146,7 @@ fn rules_for<'a>(
 
 /// Returns the service and host port, if container port `port` is published exactly once on the targets.
 fn published_as<'a>(cx: &Context<'a>, balancer: &Balancer<'_>, port: u16) -> Option<(&'a Name, u16)> {
-    let targets: BTreeSet<_> = balancer.is.targets.iter().collect_btree();
+    let targets: BTreeSet<_> = balancer.is.targets.iter().collect();
     let here = |service: &&Service| service.placement.iter().any(|node| targets.contains(node));
     let mut all = cx.topology.services.iter().filter(here).flat_map(|service| {
         let own = service.publish.iter().filter(|publish| publish.protocol == balancer.protocol);

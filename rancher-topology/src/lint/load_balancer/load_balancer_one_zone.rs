@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::balancers;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 use crate::topology::SubnetId;
@@ -49,11 +48,10 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let zone = |subnet: SubnetId| cx.topology[subnet].zone.as_deref();
     for balancer in balancers(cx) {
         let Some(place) = balancer.subnets_place() else { continue };
-        let own: BTreeSet<Option<&str>> =
-            balancer.is.subnets.iter().map(|subnet| zone(*subnet)).collect_btree();
+        let own: BTreeSet<Option<&str>> = balancer.is.subnets.iter().map(|subnet| zone(*subnet)).collect();
         let (Some(Some(only)), 1) = (own.first(), own.len()) else { continue };
         let targets = balancer.is.targets.iter().filter_map(|node| zone(cx.topology[*node].subnet));
-        let others: BTreeSet<&str> = targets.filter(|zone| zone != only).collect_btree();
+        let others: BTreeSet<&str> = targets.filter(|zone| zone != only).collect();
         if others.is_empty() {
             continue;
         }

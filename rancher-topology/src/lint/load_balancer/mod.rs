@@ -52,7 +52,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::{Context, Family};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Span};
 use crate::document::{self, Spanned};
 use crate::fix;
@@ -101,10 +100,10 @@ pub const FAMILY: Family = Family {
 /// check or a listener.
 pub(crate) fn spare_rules(cx: &Context<'_>, balancer: &LoadBalancer, port: u16) -> Vec<Span> {
     let topology = cx.topology;
-    let own: BTreeSet<usize> = balancer.groups.iter().map(|group| group.position()).collect_btree();
-    let pools: BTreeSet<_> = balancer.targets.iter().map(|node| topology[*node].pool).collect_btree();
+    let own: BTreeSet<usize> = balancer.groups.iter().map(|group| group.position()).collect();
+    let pools: BTreeSet<_> = balancer.targets.iter().map(|node| topology[*node].pool).collect();
     let targets: BTreeSet<usize> =
-        pools.iter().flat_map(|pool| &topology[*pool].groups).map(|group| group.position()).collect_btree();
+        pools.iter().flat_map(|pool| &topology[*pool].groups).map(|group| group.position()).collect();
     let Ok(range) = PortRange::single(port) else { return Vec::new() };
     let rules = cx.admission.rules().iter().filter(|rule| {
         let (inside, other) = match rule.direction {
@@ -163,9 +162,9 @@ pub(crate) fn missing_rules(cx: &Context<'_>, balancer: &LoadBalancer, port: u16
                 && rule.peers.iter().any(names_it)
         })
     };
-    let pools: BTreeSet<PoolId> = balancer.targets.iter().map(|node| topology[*node].pool).collect_btree();
+    let pools: BTreeSet<PoolId> = balancer.targets.iter().map(|node| topology[*node].pool).collect();
     let blocking = pools.into_iter().filter(|pool| !is_allowed(&&topology[*pool].groups)).map(Member::Pool);
-    let groups = cx.policy.smallest_groups(topology, &blocking.collect_btree());
+    let groups = cx.policy.smallest_groups(topology, &blocking.collect());
     let rule = format!("{{port: {port}/tcp, from: {}}}", fix::word(&topology[*from].name));
     let add = |group: GroupRef| edit::add_rules(&cx.policy[group].name, Direction::Inbound, [rule.clone()]);
     groups.into_iter().map(add).collect()
@@ -226,8 +225,8 @@ impl Balancer<'_> {
             FlowEndpoint::Service(service) => &cx.topology[service].placement[..],
             _ => &[],
         });
-        let nodes: BTreeSet<NodeId> = nodes.copied().collect_btree();
-        self.is.targets.iter().copied().filter(|node| nodes.contains(node)).collect_btree()
+        let nodes: BTreeSet<NodeId> = nodes.copied().collect();
+        self.is.targets.iter().copied().filter(|node| nodes.contains(node)).collect()
     }
 
     /// Returns true if the health check or a declared connection needs any of `listeners`.

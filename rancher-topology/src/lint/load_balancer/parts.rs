@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use super::{Balancer, balancers};
-use crate::collections::CollectBTree as _;
 use crate::document::{Listener, ListenerRule, OneOrMany, Spanned};
 use crate::lint::Context;
 
@@ -24,7 +23,7 @@ fn split<'a>(whole: &Balancer<'a>) -> Vec<Balancer<'a>> {
     (bare.0.listeners, bare.1.listeners) = Default::default();
     for (listener, written) in whole.is.listeners.iter().zip(&whole.declared.listeners) {
         let plain = Listener { rules: Vec::new(), domain: OneOrMany::default(), ..written.value.clone() };
-        let rules: BTreeMap<_, _> = written.rules.iter().map(|rule| (rule.span, &rule.value)).collect_btree();
+        let rules: BTreeMap<_, _> = written.rules.iter().map(|rule| (rule.span, &rule.value)).collect();
         for group in &listener.target_groups {
             let own = Spanned::new(as_listener(plain.clone(), rules.get(&group.span).copied()), group.span);
             let inherited = whole.declared.health_check.as_ref().filter(|_| !group.health_check.is_assumed());

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Severity, Span};
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -75,7 +74,7 @@ fn names(cx: &Context<'_>, findings: &mut Findings) {
     }
     // Products have similar names on purpose, and a typo in an image would fail at the first pull.
     let images = cx.document.services.values().flat_map(|service| service.image.split(['/', ':']));
-    let products: BTreeSet<String> = images.flat_map(words_of).collect_btree();
+    let products: BTreeSet<String> = images.flat_map(words_of).collect();
     for (at, (word, used)) in
         words.iter().enumerate().filter(|(_, (word, used))| used.names == 1 && !products.contains(*word))
     {

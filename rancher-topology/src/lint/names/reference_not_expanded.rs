@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{MOST_MISTAKES, Severity};
 use crate::document::{Environment, Probe};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -37,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let all = texts(cx.document, cx.topology).into_iter().map(|written| (written.span, written.text));
     let all = all.chain(commands.iter().map(|(span, text)| (*span, text.as_str())));
     let found: BTreeSet<_> =
-        all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect_btree();
+        all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect();
     for (span, (written, near)) in found.into_iter().take(MOST_MISTAKES) {
         let finding = LINT.finding("this is not a known reference, so the text stays literal", span);
         findings.push(finding.here(written.escape_debug().to_string()).help(advice(near)));

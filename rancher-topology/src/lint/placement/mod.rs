@@ -17,7 +17,6 @@ mod stated_count;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Context, Family, Lint};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, MOST_PLACES, Span};
 use crate::document::{PortRisk, Quorum};
 use crate::product::Server;
@@ -117,7 +116,7 @@ impl Majority<'_> {
     }
 
     fn nodes(&self) -> usize {
-        self.service.placement.iter().collect_btree::<BTreeSet<_>>().len()
+        self.service.placement.iter().collect::<BTreeSet<_>>().len()
     }
 
     /// Returns the span that sets the number of members: `scale`, the `count` of its only pool, or `placement`.

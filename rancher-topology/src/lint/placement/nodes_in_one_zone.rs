@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::quorums;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::Name;
@@ -41,11 +40,11 @@ nodes:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let zones: BTreeSet<&str> = topology.zones().into_iter().map(Name::as_str).collect_btree();
+    let zones: BTreeSet<&str> = topology.zones().into_iter().map(Name::as_str).collect();
     for id in topology.pool_ids().filter(|id| topology[*id].nodes.len() > 1) {
         let pool = &topology[id];
         let own: BTreeSet<Option<&str>> =
-            pool.nodes.iter().map(|node| topology[*node].zone.as_deref()).collect_btree();
+            pool.nodes.iter().map(|node| topology[*node].zone.as_deref()).collect();
         let (1, Some(Some(zone))) = (own.len(), own.first()) else { continue };
         let Some((_, declared)) = cx.document.nodes.get_index(id.position()) else { continue };
         let of_subnet = declared.first_address.first().map(|(subnet, address)| subnet.span.to(address.span));
@@ -98,7 +97,7 @@ fn is_spread(cx: &Context<'_>, pool: PoolId) -> bool {
     let zone = |node: &NodeId| topology[*node].zone.as_deref();
     let Some(own) = topology[pool].nodes.first().map(zone) else { return false };
     let instances = topology[pool].nodes.iter().flat_map(|node| topology.instances_on(*node));
-    let here: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect_btree();
+    let here: BTreeSet<ServiceId> = instances.map(|instance| topology[*instance].service).collect();
     let elsewhere = |service: &ServiceId| topology[*service].placement.iter().any(|node| zone(node) != own);
     !here.is_empty() && here.iter().all(elsewhere)
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::by_size;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{MOST_PLACES, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::Name;
@@ -44,7 +43,7 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let zones: BTreeSet<&str> = topology.zones().into_iter().map(Name::as_str).collect_btree();
+    let zones: BTreeSet<&str> = topology.zones().into_iter().map(Name::as_str).collect();
     for quorums in by_size(cx, &LINT) {
         let quorum = &quorums[0];
         if quorum.members() < 3 || quorum.nodes() != quorum.members() {
@@ -62,8 +61,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             continue;
         }
         // `nodes-in-one-zone` reports a pool that is entirely in one zone.
-        let pools: BTreeSet<_> =
-            quorum.service.placement.iter().map(|node| topology[*node].pool).collect_btree();
+        let pools: BTreeSet<_> = quorum.service.placement.iter().map(|node| topology[*node].pool).collect();
         let mut nodes = pools.iter().flat_map(|pool| &topology[*pool].nodes);
         let zone = members_of.keys().next().copied();
         if pools.len() == 1 && nodes.all(|node| topology[*node].zone.as_deref() == zone) {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::document::Quorum;
 use crate::lint::{Context, Findings, Found, Lint};
@@ -30,7 +29,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.service_ids() {
         let service = &cx.topology[id];
         let Some((_, declared)) = cx.document.services.get_index(id.position()) else { continue };
-        let nodes: BTreeSet<_> = service.placement.iter().collect_btree();
+        let nodes: BTreeSet<_> = service.placement.iter().collect();
         let possible = service.eligible;
         // `quorum-shares-node` reports the members of a quorum.
         if *service.quorum == Quorum::Majority

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Input, Lint, edit};
 
@@ -37,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         if service.runs_once() {
             continue;
         }
-        let own: BTreeSet<_> = service.placement.iter().collect_btree();
+        let own: BTreeSet<_> = service.placement.iter().collect();
         for name in &declared.after {
             let mut meant = service
                 .after

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::name_elsewhere;
 use super::socket::names;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::{FlowEndpoint, Route, resolves};
 use crate::lint::{Context, Findings, Found, Input, Lint};
@@ -58,7 +57,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
         FlowEndpoint::Service(server) if !resolves(topology, client, server) => Some((server, flow.ports)),
         _ => None,
     });
-    let unknown: BTreeSet<(ServiceId, Ports)> = unknown.collect_btree();
+    let unknown: BTreeSet<(ServiceId, Ports)> = unknown.collect();
     let (server, ports) = *unknown.first()?;
     let owner = topology.namespace_service(server);
     let on_host = match client {
@@ -66,7 +65,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
         _ => true,
     };
     let client_name = client.name(topology);
-    let who: BTreeSet<&str> = unknown.iter().map(|(id, _)| topology[*id].name.as_str()).collect_btree();
+    let who: BTreeSet<&str> = unknown.iter().map(|(id, _)| topology[*id].name.as_str()).collect();
     let message = format!("`{client_name}` cannot resolve {} on the same node", names(who));
     let suffix = if ports.protocol == Protocol::Tcp { "" } else { "/udp" };
     let publisher = &topology[owner].name;
@@ -81,7 +80,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
             FlowEndpoint::Service(id) => Some(topology.namespace_service(id)),
             _ => None,
         };
-        let both: BTreeSet<ServiceId> = own.into_iter().chain([owner]).collect_btree();
+        let both: BTreeSet<ServiceId> = own.into_iter().chain([owner]).collect();
         let help = if both.iter().all(alone) {
             let both = names(both.iter().map(|id| topology[*id].name.as_str()));
             format!("remove `network: bridge` from {both}")

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{Place, Setting, is_about_listening, settings};
@@ -63,7 +62,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         .service_ids()
         .filter(|id| topology.namespace_service(*id) != *id)
         .map(|id| topology.namespace_service(id))
-        .collect_btree();
+        .collect();
     for (id, needed) in cx.flows.outside_ports(topology) {
         let Some((name, written)) = cx.document.services.get_index(id.position()) else { continue };
         let is_alone = matches!(topology[id].network, ServiceNetwork::Bridge { .. }) && !shared.contains(&id);

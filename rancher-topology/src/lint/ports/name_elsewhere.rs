@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::container_address_unknown::LINT;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit};
 use crate::flow::{FlowEndpoint, Route};
 use crate::lint::Context;
@@ -73,7 +72,7 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
 /// Returns whether a node of the client cannot resolve the server's name, because the server is on other nodes.
 pub(crate) fn is_elsewhere(cx: &Context<'_>, client: ServiceId, server: ServiceId) -> bool {
     let topology = cx.topology;
-    let own: BTreeSet<NodeId> = topology[server].placement.iter().copied().collect_btree();
+    let own: BTreeSet<NodeId> = topology[server].placement.iter().copied().collect();
     let is_local = topology[client].placement.iter().all(|node| own.contains(node));
     // Overlays and tunnels provide their own names and local ports.
     let has_overlay = |id| match &topology[topology.namespace_service(id)].network {

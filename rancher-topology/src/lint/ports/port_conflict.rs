@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::socket::{Socket, SocketSource, mesh_sockets, names, nodes, published, stated_listens};
-use crate::collections::OrderByKey as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::flow::declared_of_nodes;
 use crate::lint::{Context, Findings, Found, Input, Lint};
@@ -220,7 +219,7 @@ fn sweep(
     sockets: &mut [Socket],
     mut clash: impl FnMut(SocketSource, SocketSource, Ports),
 ) {
-    sockets.order_by_key(|socket| (socket.ports, socket.source));
+    sockets.sort_by_key(|socket| (socket.ports, socket.source));
     let mut open: Vec<(Socket, bool)> = Vec::new();
     for socket in sockets.iter() {
         open.retain(|(holder, _)| {

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use super::publish_unheard::{silent, without_listener};
 use super::socket::{Namespaces, SocketSource, listing, names};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity};
 use crate::document::Scope;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
@@ -96,9 +95,9 @@ fn connections(
                 let over_bridge = own.iter().any(|flow| flow.route == Route::Bridge);
                 // Connections within a node and between nodes are separate flows. Both need a route.
                 let ports = |flow: &&Flow| (flow.server, flow.ports);
-                let all: BTreeSet<_> = own.iter().map(ports).collect_btree();
+                let all: BTreeSet<_> = own.iter().map(ports).collect();
                 let lost = own.iter().filter(|flow| flow.route == Route::Nowhere);
-                (!all.is_empty() && all == lost.map(ports).collect_btree()).then(|| {
+                (!all.is_empty() && all == lost.map(ports).collect()).then(|| {
                     let lost = LostTraffic { cx, namespaces, traffic, services };
                     with_published(lost, to_services(lost, client, over_bridge))
                 })
@@ -415,7 +414,7 @@ fn no_route_between_nodes(
         .why("without a published port, only containers on the same node can reach the server");
     let publish = publish_it(topology, traffic, listening);
     let servers: BTreeSet<NodeId> =
-        listening.iter().flat_map(|id| &topology[*id].placement).copied().collect_btree();
+        listening.iter().flat_map(|id| &topology[*id].placement).copied().collect();
     let is_beside = match client {
         FlowEndpoint::Service(id) => topology[id].placement.iter().all(|node| servers.contains(node)),
         _ => false,

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::document::{Document, Spanned};
 use crate::lint::{Findings, Found, Lint};
@@ -79,7 +78,7 @@ fn nodes(document: &Document, names: &[Spanned<Name>], findings: &mut Findings) 
         document.nodes.get(name).map(|pool| pool.count.as_ref().map(|count| count.value))
     };
     let pools: BTreeMap<&str, (Span, Option<usize>)> =
-        names.iter().filter_map(|name| Some((name.as_str(), (name.span, pool(name)?)))).collect_btree();
+        names.iter().filter_map(|name| Some((name.as_str(), (name.span, pool(name)?)))).collect();
     for name in names.iter().filter(|name| !pools.contains_key(name.as_str())) {
         let Some((pool, number)) = name.rsplit_once('-') else { continue };
         let Some((span, Some(count))) = pools.get(pool) else { continue };

@@ -6,7 +6,6 @@ use std::net::Ipv4Addr;
 use ipnet::IpNet;
 
 use super::{is_forgotten, list, ssh_endpoint};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::document::{Document, Provider, VpcEndpoint, WrittenKey};
 use crate::flow::FlowEndpoint;
@@ -145,7 +144,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
         }) {
             let pools = match rule.peer {
                 RulePeer::Network(IpNet::V4(net)) => {
-                    nodes.range(net.network()..=net.broadcast()).map(|(_, pool)| *pool).collect_btree()
+                    nodes.range(net.network()..=net.broadcast()).map(|(_, pool)| *pool).collect()
                 }
                 peer => clients(cx, peer, &nodes).unwrap_or_default(),
             };
@@ -159,7 +158,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
         .filter(|pool| {
             has_entrance(cx, *pool, &nodes) || reaches_systems_manager(topology, &cx.policy, *pool)
         })
-        .collect_btree();
+        .collect();
     let mut next: Vec<GroupRef> = open.iter().filter_map(|pool| behind.remove(pool)).flatten().collect();
     let mut done = BTreeSet::new();
     while let Some(group) = next.pop() {
@@ -178,7 +177,7 @@ fn open(cx: &Context<'_>) -> BTreeSet<PoolId> {
 }
 
 fn addresses(cx: &Context<'_>) -> BTreeMap<Ipv4Addr, PoolId> {
-    cx.topology.nodes.iter().map(|node| (node.address, node.pool)).collect_btree()
+    cx.topology.nodes.iter().map(|node| (node.address, node.pool)).collect()
 }
 
 /// Returns whether a rule lets administrators log in to a pool without passing another node.
@@ -235,7 +234,7 @@ fn clients(cx: &Context<'_>, peer: RulePeer, nodes: &BTreeMap<Ipv4Addr, PoolId>)
             let size = 1_usize.checked_shl(u32::from(net.max_prefix_len() - net.prefix_len()))?;
             // A range with more addresses than there are nodes must include other hosts.
             let known = (size <= nodes.len()).then(|| nodes.range(net.network()..=net.broadcast()))?;
-            (known.clone().count() == size).then(|| known.map(|(_, pool)| *pool).collect_btree())
+            (known.clone().count() == size).then(|| known.map(|(_, pool)| *pool).collect())
         }
         RulePeer::Group(group) => {
             let pool = |member: &Member| match member {
@@ -248,7 +247,7 @@ fn clients(cx: &Context<'_>, peer: RulePeer, nodes: &BTreeMap<Ipv4Addr, PoolId>)
                 Member::Database(_) => Some(None),
             };
             let pools: Option<Vec<_>> = cx.policy[group].members.iter().map(pool).collect();
-            Some(pools?.into_iter().flatten().collect_btree())
+            Some(pools?.into_iter().flatten().collect())
         }
     }
 }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::crossed::Crossed;
 use super::{Written, forgotten_peer, list, remedy, ssh_endpoint, words};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity, Span};
 use crate::flow::Flow;
 use crate::lint::{Context, Findings, Found, Lint, edit};
@@ -70,7 +69,7 @@ pub(super) fn report(cx: &Context<'_>, findings: &mut Findings, lint: &'static L
                 .iter()
                 .filter_map(|one| MistypedRule::of(cx, one))
                 .map(|mistyped| mistyped.place)
-                .collect_btree();
+                .collect();
             let rules = rules.into_iter().map(|span| (span, "uses the container port".to_owned()));
             findings.push(finding.also_up_to(labels, rules));
             continue;

@@ -32,7 +32,6 @@ pub(crate) use unused_rule::lost_flow;
 
 use super::{Context, Family, Lint};
 use crate::Span;
-use crate::collections::CollectBTree as _;
 use crate::document::{OneOrMany, Spanned};
 use crate::policy::{Blocked, Direction, GroupRef, RuleId, RulePeer, StatedRule, Usage};
 use crate::scalar::{Peer, Text};
@@ -118,7 +117,7 @@ pub(crate) struct Needless {
 
 impl Needless {
     pub(crate) fn of(cx: &Context<'_>) -> Self {
-        Self { open: world_open::open(cx).iter().flat_map(|open| open.rules).copied().collect_btree() }
+        Self { open: world_open::open(cx).iter().flat_map(|open| open.rules).copied().collect() }
     }
 
     /// Returns whether other rules allow everything that `rule` allows.

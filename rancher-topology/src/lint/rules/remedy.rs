@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::IpNet;
 
 use super::{Written, list, words};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, edit};
@@ -89,7 +88,7 @@ pub(super) fn at_public_load_balancer(
             FlowEndpoint::LoadBalancer(id) => Some(id),
             _ => None,
         })
-        .collect_btree();
+        .collect();
     let first = *balancers.first()?;
     if let Some(private) = balancers.iter().find_map(|id| private_server(cx, *id, services)) {
         return Some(internal(cx, blocked, &balancers, private));
@@ -120,7 +119,7 @@ pub(super) fn at_public_load_balancer(
 pub(super) fn private_rules(cx: &Context<'_>, blocked: &[&Blocked]) -> BTreeSet<Span> {
     let clients = blocked.iter().flat_map(|one| &one.from).filter_map(|end| Member::of(end.party));
     let clients: BTreeSet<GroupRef> =
-        clients.flat_map(|member| cx.policy.groups_of(member)).copied().collect_btree();
+        clients.flat_map(|member| cx.policy.groups_of(member)).copied().collect();
     let is_client = |peer: &RulePeer| matches!(peer, RulePeer::Group(group) if clients.contains(group));
     let rules = cx.admission.rules().iter().filter(|rule| {
         rule.usage == Usage::Unused
@@ -129,7 +128,7 @@ pub(super) fn private_rules(cx: &Context<'_>, blocked: &[&Blocked]) -> BTreeSet<
                 one.groups.contains(&rule.group) && one.services.meets(&Services::from(rule.traffic))
             })
     });
-    rules.filter_map(|rule| Some(Written::of(cx, rule)?.place(rule))).collect_btree()
+    rules.filter_map(|rule| Some(Written::of(cx, rule)?.place(rule))).collect()
 }
 
 /// Returns whether allowing a blocked flow would expose a private server to the internet.
@@ -218,7 +217,7 @@ fn blocking(blocked: &Blocked) -> impl Iterator<Item = Member> {
 
 /// Returns the groups that need a new rule.
 pub(super) fn groups(cx: &Context<'_>, blocked: &[&Blocked]) -> Vec<GroupRef> {
-    cx.policy.smallest_groups(cx.topology, &blocked.iter().flat_map(|one| blocking(one)).collect_btree())
+    cx.policy.smallest_groups(cx.topology, &blocked.iter().flat_map(|one| blocking(one)).collect())
 }
 
 /// Returns the peers that a rule in the group `own` needs for the blocked flows, in the syntax of the topology file.

@@ -4,7 +4,6 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use super::{Faulty, Needless, faulty, is_wide_in_peers, is_wide_in_ports, list};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
 use crate::fix;
 use crate::lint::implied::ImpliedUses;
@@ -67,7 +66,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 fn of_peers(cx: &Context<'_>, rule: &Faulty<'_>) -> Diagnostic {
     let topology = cx.topology;
     let members: BTreeSet<Member> =
-        rule.rules.iter().flat_map(|rule| rule.excess.members.iter().copied()).collect_btree();
+        rule.rules.iter().flat_map(|rule| rule.excess.members.iter().copied()).collect();
     let mut others: Vec<String> = Vec::new();
     if rule.rules.iter().any(|rule| rule.excess.internet) {
         others.push("the internet".to_owned());
@@ -85,7 +84,7 @@ fn of_peers(cx: &Context<'_>, rule: &Faulty<'_>) -> Diagnostic {
         .finding(format!("{} is wider than needed", rule.words()), place)
         .here(format!("also allows {}", list(&others)));
     let narrowest: BTreeSet<String> =
-        rule.rules.iter().flat_map(|rule| &rule.excess.narrowest).map(ToString::to_string).collect_btree();
+        rule.rules.iter().flat_map(|rule| &rule.excess.narrowest).map(ToString::to_string).collect();
     let narrowest: Vec<String> = narrowest.into_iter().collect();
     match (narrowest.as_slice(), rule.written.peers.len()) {
         ([], _) => finding.help("list only the clients that need the rule"),

@@ -4,7 +4,6 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Faulty, Needless, Written, faulty, forgotten_peer, is_forgotten};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Edit, Severity, Span};
 use crate::flow::{Flow, FlowEndpoint, Route};
 use crate::lint::implied::ImpliedUses;
@@ -150,7 +149,7 @@ fn with_twins(cx: &Context<'_>, rule: &Faulty<'_>) -> BTreeSet<Span> {
     });
     let twins = twins.filter_map(|twin| Some(Written::of(cx, twin)?.place(twin)));
     let twins: Vec<Span> = twins.filter(|place| !rule.written.span.contains(*place)).collect();
-    rule.spans().into_iter().chain(twins).collect_btree()
+    rule.spans().into_iter().chain(twins).collect()
 }
 
 /// Finds a flow without a route that would otherwise use the rule. That flow has its own finding, so the rule is not

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Written, list, words};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity, Span};
 use crate::document::{Document, LoadBalancer, Scheme, Spanned};
 use crate::flow::{FlowEndpoint, Reason};
@@ -230,7 +229,7 @@ fn only_inside(cx: &Context<'_>, exposure: &Exposure) -> bool {
         Usage::Flows(flows) => Some(flows),
         _ => None,
     });
-    let flows: BTreeSet<_> = used.flatten().collect_btree();
+    let flows: BTreeSet<_> = used.flatten().collect();
     !flows.is_empty() && flows.iter().all(|flow| cx.flows[**flow].client != FlowEndpoint::Internet)
 }
 

@@ -1,6 +1,5 @@
 //! A configuration file that comes from outside the project.
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 
@@ -30,7 +29,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let outside =
         files.filter(|file| file.is_outside).filter_map(|file| Some((file.span, file.source.as_ref()?)));
     // An alias can repeat a file.
-    for (span, source) in outside.collect_btree::<std::collections::BTreeSet<_>>() {
+    for (span, source) in outside.collect::<std::collections::BTreeSet<_>>() {
         findings.push(
             LINT.finding(format!("`{}` leads out of the project", source.escape_debug()), span)
                 .why("an unreviewed file from this machine would be copied to the nodes")

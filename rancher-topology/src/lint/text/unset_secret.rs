@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::placeholder::{Form, is_upper_case, placeholders};
 use super::places::{Kind, Place, check_places};
 use super::shell::{Quoting, Reader, quoting};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::Environment;
 use crate::fix::word;
@@ -85,8 +84,7 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     let (script, _) = place.texts.iter().find(|(_, reader)| *reader == Reader::Shell)?;
     // A name without `$` is assigned or read somewhere in the command.
     let is_part = |c: char| c.is_ascii_alphanumeric() || "_${".contains(c);
-    let bare: BTreeSet<&str> =
-        place.texts.iter().flat_map(|(text, _)| text.split(|c| !is_part(c))).collect_btree();
+    let bare: BTreeSet<&str> = place.texts.iter().flat_map(|(text, _)| text.split(|c| !is_part(c))).collect();
     let mut words = script.split(|c: char| c.is_whitespace() || c == ';');
     if words.any(|word| matches!(word, "." | "source" | "eval" | "export")) {
         return None;

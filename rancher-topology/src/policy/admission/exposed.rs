@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::space::{Space, all_of};
 use super::{Direction, Exposure, Extent, RuleId, StatedRule};
-use crate::collections::OrderByKey as _;
 use crate::policy::{Endpoints, GroupRef, Member, Services, Side};
 
 // These thresholds are a judgement: more addresses than the intended clients of one rule plausibly have.
@@ -72,9 +71,8 @@ fn of_class(
         }
         // Drop the narrowest rules first, so that a wide rule that suffices alone is the one reported.
         let mut order = by.clone();
-        order.order_by_key(|(id, _, sources)| {
-            (sources.count_v4(), sources.count_v6(), std::cmp::Reverse(*id))
-        });
+        order
+            .sort_by_key(|(id, _, sources)| (sources.count_v4(), sources.count_v6(), std::cmp::Reverse(*id)));
         for candidate in order {
             let fewer: Vec<_> = by.iter().copied().filter(|kept| kept.0 != candidate.0).collect();
             if extents(space, &fewer) == extent {

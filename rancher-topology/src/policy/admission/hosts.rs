@@ -8,7 +8,6 @@ use indexmap::IndexSet;
 
 use super::Direction;
 use super::passage::{Gates, Passing};
-use crate::collections::CollectBTree as _;
 use crate::policy::{EndpointRange, Endpoints, GroupRef, Member, Services};
 
 /// The traffic that each member's groups allow to and from some addresses. Equal numbers mean equal traffic.
@@ -79,8 +78,7 @@ impl<'t> Gates<'t> {
             }));
             most.checked_sub(rows.len() * members.len())?;
         }
-        let columns =
-            members.iter().map(|member| self.space.policy.groups_of(*member)).zip(0..).collect_btree();
+        let columns = members.iter().map(|member| self.space.policy.groups_of(*member)).zip(0..).collect();
         Some(HostTraffic { columns, rows, row_of })
     }
 }

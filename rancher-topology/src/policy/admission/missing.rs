@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use super::need::Need;
 use super::space::all_of;
 use super::{Blocked, Direction, Gates, StatedRule, words};
-use crate::collections::CollectBTree as _;
 use crate::flow::{FlowEndpoint, FlowGraph};
 use crate::policy::{Endpoints, GroupRef, Member, SecurityPolicy};
 use crate::scalar::Peer;
@@ -64,7 +63,7 @@ impl SecurityPolicy {
             Member::LoadBalancer(_) | Member::Database(_) => 1,
         };
         let groups: BTreeSet<GroupRef> =
-            members.iter().flat_map(|member| self.groups_of(*member)).copied().collect_btree();
+            members.iter().flat_map(|member| self.groups_of(*member)).copied().collect();
         let mut groups: Vec<GroupRef> =
             groups.into_iter().filter(|own| self[*own].origin == Origin::Stated).collect();
         groups.sort_by_cached_key(|group| {

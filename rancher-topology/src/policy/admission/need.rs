@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Direction;
 use super::space::{Space, all_of, hosts};
-use crate::collections::CollectBTree as _;
 use crate::flow::{FlowEndpoint, FlowGraph, FlowId};
 use crate::policy::groups::public;
 use crate::policy::{Endpoints, Member, PacketSet, Services, Side, Unfixed};
@@ -41,7 +40,7 @@ fn may_run_on(topology: &Topology, id: ServiceId) -> Vec<NodeId> {
     if service.placement.len() >= service.eligible {
         return service.placement.clone();
     }
-    let pools: BTreeSet<PoolId> = service.placement.iter().map(|node| topology[*node].pool).collect_btree();
+    let pools: BTreeSet<PoolId> = service.placement.iter().map(|node| topology[*node].pool).collect();
     pools.iter().flat_map(|pool| &topology[*pool].nodes).copied().collect()
 }
 

@@ -4,7 +4,6 @@ use ipnet::{IpNet, Ipv4Net};
 
 use super::Direction;
 use super::space::{Space, all_of};
-use crate::collections::OrderByKey as _;
 use crate::policy::{Endpoints, GroupRef, RulePeer, Unfixed};
 use crate::scalar::Peer;
 use crate::topology::Origin;
@@ -40,7 +39,7 @@ pub(super) fn narrowest(
     let mut left = left.difference(&by_group);
     let mut externals: Vec<_> =
         space.topology.externals.iter().map(|own| (own, Endpoints::from(own))).collect();
-    externals.order_by_key(|(_, addresses)| std::cmp::Reverse(size(addresses)));
+    externals.sort_by_key(|(_, addresses)| std::cmp::Reverse(size(addresses)));
     for (external, addresses) in externals {
         if addresses.meets(&left) && addresses.is_subset(allowed) {
             left = left.difference(&addresses);
@@ -48,7 +47,7 @@ pub(super) fn narrowest(
         }
     }
     words.extend(left.as_networks().into_iter().map(Peer::Network));
-    words.order_by_key(order);
+    words.sort_by_key(order);
     words.dedup();
     words
 }
@@ -61,7 +60,7 @@ pub(super) fn by_group(
     needed: &Endpoints,
 ) -> Vec<Peer> {
     let mut all: Vec<GroupRef> = groups(space, own).collect();
-    all.order_by_key(|group| size(&space.peer(direction, RulePeer::Group(*group)).difference(needed)));
+    all.sort_by_key(|group| size(&space.peer(direction, RulePeer::Group(*group)).difference(needed)));
     let mut words = Vec::new();
     let mut left = needed.clone();
     for group in all {
@@ -143,7 +142,7 @@ fn named(
             .unwrap_or_default();
         return among(&held, chosen).map(|(group, _)| word(space, own, *group)).collect();
     }
-    held.order_by_key(|(_, held)| std::cmp::Reverse(size(held)));
+    held.sort_by_key(|(_, held)| std::cmp::Reverse(size(held)));
     let (mut words, mut left) = (Vec::new(), all);
     for (group, held) in held {
         if !held.intersection(&left).is_empty() {

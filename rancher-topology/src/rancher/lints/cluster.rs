@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, MOST_PLACES, Span};
 use crate::document::{self, Spanned};
 use crate::flow::bindings_at;
@@ -67,12 +66,12 @@ impl<'a> Cluster<'a> {
 
     /// The nodes with a cluster manager.
     pub(super) fn nodes(&self) -> BTreeSet<NodeId> {
-        self.cx.topology[self.is.cluster_manager].placement.iter().copied().collect_btree()
+        self.cx.topology[self.is.cluster_manager].placement.iter().copied().collect()
     }
 
     /// The pools that run a cluster manager.
     pub(super) fn pools(&self) -> BTreeSet<PoolId> {
-        self.nodes().into_iter().map(|node| self.cx.topology[node].pool).collect_btree()
+        self.nodes().into_iter().map(|node| self.cx.topology[node].pool).collect()
     }
 
     /// Returns the host ports of Rancher's load balancer, from the `CATTLE_HA_PORT_*` variables.
@@ -117,7 +116,7 @@ impl<'a> Cluster<'a> {
     pub(super) fn inbound(&self) -> Vec<(&'a Spanned<document::InboundRule>, &'a SecurityRule)> {
         let topology = self.cx.topology;
         let groups: BTreeSet<_> =
-            self.pools().into_iter().flat_map(|pool| topology[pool].groups.iter().copied()).collect_btree();
+            self.pools().into_iter().flat_map(|pool| topology[pool].groups.iter().copied()).collect();
         let written = |position| self.cx.document.security_groups.get_index(position);
         groups
             .into_iter()

@@ -16,7 +16,6 @@ pub use secrets::Segment;
 pub(crate) use secrets::is_reserved;
 
 use super::{ConfigFile, EnvironmentValue, InstanceId, NodeId, Service, ServiceId, Topology};
-use crate::collections::CollectBTree as _;
 use crate::scalar::Key;
 use crate::scalar::interpolation::{NodeValue, Part, parts};
 
@@ -80,7 +79,7 @@ impl Topology {
 
     /// Returns the nodes that run a service or a role.
     pub(crate) fn members(&self, name: &str) -> BTreeSet<NodeId> {
-        self.services_named(name).iter().flat_map(|id| &self[*id].placement).copied().collect_btree()
+        self.services_named(name).iter().flat_map(|id| &self[*id].placement).copied().collect()
     }
 
     /// Finds a service by name. [`Topology`] has an example.

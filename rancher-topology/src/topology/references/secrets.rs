@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use crate::collections::CollectBTree as _;
 use crate::scalar::interpolation::{SecretReference, secrets};
 use crate::scalar::{FileMode, FileOwner, Name};
 use crate::topology::{ConfigFile, EnvironmentValue, Known, Service};
@@ -79,9 +78,9 @@ impl Service {
     pub(in crate::topology) fn find_secrets(&mut self) {
         for file in &mut self.files {
             file.secrets =
-                file.text.iter().flat_map(|text| secrets(text)).map(|secret| secret.name).collect_btree();
+                file.text.iter().flat_map(|text| secrets(text)).map(|secret| secret.name).collect();
         }
-        self.secrets_in_text = self.secrets_in_settings().map(|secret| secret.name).collect_btree();
+        self.secrets_in_text = self.secrets_in_settings().map(|secret| secret.name).collect();
         let user = self.known_user();
         for file in self.files.iter_mut().filter(|file| file.has_secret()) {
             if file.mode.is_assumed() {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::Resolver;
 use super::vpc::enabled;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Span;
 use crate::document::{self, Deploy, Provider};
 use crate::provider::arn::{ecr_repository, log_group};
@@ -98,8 +97,8 @@ impl Resolver<'_> {
                 "follows from `deploy`",
             ),
             repositories,
-            read_buckets: spec.read_buckets.iter().map(|bucket| bucket.value.clone()).collect_btree(),
-            write_buckets: spec.write_buckets.iter().map(|bucket| bucket.value.clone()).collect_btree(),
+            read_buckets: spec.read_buckets.iter().map(|bucket| bucket.value.clone()).collect(),
+            write_buckets: spec.write_buckets.iter().map(|bucket| bucket.value.clone()).collect(),
             containers: enabled(spec.containers.as_ref()).is_some(),
         }
     }

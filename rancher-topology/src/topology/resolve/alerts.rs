@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Environment, FromModel, Provider, Scope, Spanned};
 use crate::scalar::{Name, PortNumber, Protocol};
@@ -29,7 +28,7 @@ impl Resolver<'_> {
             "most webhooks are public, and use HTTPS",
         );
         let mut connections = Vec::new();
-        for from in reporters.iter().map(|node| topology[*node].pool).collect_btree::<BTreeSet<PoolId>>() {
+        for from in reporters.iter().map(|node| topology[*node].pool).collect::<BTreeSet<PoolId>>() {
             connections.extend(traffic_to.iter().map(|own| (from, own.clone())));
             let Some(port) = &port else { continue };
             for to in topology.pool_ids().filter(|to| topology[*to].nodes.len() > usize::from(*to == from)) {
@@ -101,7 +100,7 @@ pub(super) fn owner_of(topology: &Topology, wanted: Protocol, port: u16) -> Opti
 fn spread(topology: &Topology) -> Vec<NodeId> {
     let is_routed =
         |pool: &PoolId| *topology.network.provider != Provider::Aws || topology.has_internet_route(*pool);
-    let routed: BTreeSet<PoolId> = topology.pool_ids().filter(is_routed).collect_btree();
+    let routed: BTreeSet<PoolId> = topology.pool_ids().filter(is_routed).collect();
     let zone = |node: NodeId| topology[node].zone.as_ref();
     let mut chosen: Vec<NodeId> = Vec::new();
     for _ in 0..REPORTERS {

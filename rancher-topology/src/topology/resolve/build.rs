@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::{Resolver, secret};
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Deploy, Spanned};
 use crate::scalar::{Key, Name};
@@ -63,7 +62,7 @@ impl Resolver<'_> {
                 .build_text(spec.dockerfile.as_ref(), path)
                 .unwrap_or_else(|| "Dockerfile".to_owned()),
             target: self.build_text(spec.target.as_ref(), "write the name after `AS` in the Dockerfile"),
-            args: spec.args.iter().map(|(name, value)| (name.to_string(), value.clone())).collect_btree(),
+            args: spec.args.iter().map(|(name, value)| (name.to_string(), value.clone())).collect(),
             secrets: self.build_secrets(spec),
             cache_from: self.build_caches(&spec.cache_from),
             cache_to: self.build_caches(&spec.cache_to),

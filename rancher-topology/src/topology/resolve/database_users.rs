@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Deploy, Spanned};
 use crate::scalar::Name;
@@ -175,7 +174,6 @@ fn creators(topology: &Topology, database: DatabaseId, password: &Name) -> Vec<N
         service.traffic_to.iter().any(|traffic| traffic.to == TrafficTarget::Database(database))
             && service.secrets().any(|secret| secret == password)
     });
-    let nodes: BTreeSet<NodeId> =
-        clients.flat_map(|service| service.placement.iter().copied()).collect_btree();
+    let nodes: BTreeSet<NodeId> = clients.flat_map(|service| service.placement.iter().copied()).collect();
     nodes.into_iter().collect()
 }

@@ -3,7 +3,6 @@
 use ipnet::IpNet;
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Scope, Spanned};
 use crate::scalar::{self, Name, Peer, Ports};
@@ -155,5 +154,5 @@ fn is_internet(name: &Name, spec: &document::External) -> bool {
 }
 
 fn sorted<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
-    items.collect_btree::<std::collections::BTreeSet<T>>().into_iter().collect()
+    items.collect::<std::collections::BTreeSet<T>>().into_iter().collect()
 }

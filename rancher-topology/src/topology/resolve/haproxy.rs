@@ -8,7 +8,6 @@ use std::net::Ipv4Addr;
 use super::Resolver;
 use super::haproxy_processes::add_processes;
 use super::process::first;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, Provider, Scheme, Spanned};
 use crate::scalar::Duration;
@@ -49,7 +48,7 @@ impl Resolver<'_> {
             };
             self.shared_nodes(topology, &own, place, address);
             self.haproxy_listeners(topology, id, &own);
-            let subnets: BTreeSet<_> = own.nodes.iter().map(|node| topology[*node].subnet).collect_btree();
+            let subnets: BTreeSet<_> = own.nodes.iter().map(|node| topology[*node].subnet).collect();
             let balancer = &mut topology.load_balancers[id.0];
             balancer.subnets = Known::assumed(Vec::from_iter(subnets), "the subnet of its nodes");
             if spec.scheme.is_none() && !spec.behind.is_empty() {

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use super::Resolver;
 use super::domains::is_issued;
 use super::entry::default_health;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, LoadBalancerKind, OneOrMany, Spanned};
 use crate::scalar::{HealthTarget, ListenerPort, ListenerProtocol, Name, Protocol};
@@ -166,5 +165,5 @@ fn health_check(
 }
 
 fn sorted<T: Ord>(all: impl Iterator<Item = T>) -> Vec<T> {
-    all.collect_btree::<BTreeSet<T>>().into_iter().collect()
+    all.collect::<BTreeSet<T>>().into_iter().collect()
 }

@@ -75,7 +75,6 @@ pub(crate) use self::remote_names::PUBLIC_TRAFFIC;
 use super::derived::DerivedEntry;
 use super::references::Checker;
 use super::{GroupId, Instance, InstanceId, NodeId, ServiceId, SubnetId, Topology, TrafficTarget};
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::diagnostic::{Diagnostic, Edit, MOST_MISTAKES, Span, nearest};
 use crate::document::{Document, Lost, Named, Spanned};
 use crate::scalar::{Name, means_internet};
@@ -126,7 +125,7 @@ pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJo
     aws::refuse(document, &topology, lost, &mut refused);
     expansion.report_taken_names(&mut refused);
     topology.explain_derived_names(&mut refused);
-    refused.order_by_key(|d| d.labels.first().map(|label| label.span));
+    refused.sort_by_key(|d| d.labels.first().map(|label| label.span));
     // A YAML alias repeats the errors of its anchor. Report each once.
     let mut reported = BTreeSet::new();
     refused.retain(|d| reported.insert((d.id, d.message.clone(), d.labels.first().map(|label| label.span))));
@@ -418,7 +417,7 @@ impl<'d> Resolver<'d> {
                 topology.services_by_name.entry(name.to_string()).or_default().push(ServiceId(position));
             }
             let aliases = service.options.aliases.iter().chain(&service.options.container_name);
-            for name in aliases.map(|name| name.to_ascii_lowercase()).collect_btree::<BTreeSet<_>>() {
+            for name in aliases.map(|name| name.to_ascii_lowercase()).collect::<BTreeSet<_>>() {
                 topology.services_by_alias.entry(name).or_default().push(ServiceId(position));
             }
             for (number, node) in service.placement.iter().enumerate() {

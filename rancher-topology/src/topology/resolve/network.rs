@@ -2,7 +2,6 @@
 
 use super::Resolver;
 use super::renamed::former_names;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Span};
 use crate::document::{LoadBalancer, LoadBalancerKind, Provider, Spanned};
 use crate::scalar::Name;
@@ -78,7 +77,7 @@ impl Resolver<'_> {
             nat: self.nat(&mut subnets),
             id: spec.id.as_deref().cloned(),
             vpc_endpoints: self.vpc_endpoints(),
-            logs: Vec::from_iter(spec.logs.iter().map(|log| log.value).collect_btree::<BTreeSet<_>>()),
+            logs: Vec::from_iter(spec.logs.iter().map(|log| log.value).collect::<BTreeSet<_>>()),
             log_days: Known::or(
                 spec.log_days.as_deref().copied(),
                 || 365,

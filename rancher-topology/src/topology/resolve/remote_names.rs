@@ -8,7 +8,6 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use crate::collections::CollectBTree as _;
 use crate::document::{Allowance, Document, Scope, Spanned};
 use crate::product::uses_host;
 use crate::scalar::{Ports, Protocol, Publish};
@@ -60,7 +59,7 @@ impl Connection<'_> {
     /// Returns whether each client finds a replica beside it, and nothing suggests that it uses the others.
     fn stays_on_node(&self, topology: &Topology, id: ServiceId) -> bool {
         let (client, server) = (&topology[self.client], &topology[id]);
-        let nodes: BTreeSet<_> = server.placement.iter().collect_btree();
+        let nodes: BTreeSet<_> = server.placement.iter().collect();
         self.traffic.scope == Scope::EveryNode
             && self.client != id
             && nodes.len() > 1

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{Named, RenamedFrom, Spanned};
 use crate::scalar::Name;
@@ -38,7 +37,7 @@ impl Resolver<'_> {
     fn unambiguous<T>(&mut self, kind: &str, all: &Named<T>, former: impl Fn(&T) -> &[Spanned<Name>]) {
         let owner = |name: &Name, span, is_former| Owner { name: name.clone(), span, is_former };
         let mut owners: BTreeMap<&Name, Owner> =
-            all.keys().map(|name| (&name.value, owner(name, name.span, false))).collect_btree();
+            all.keys().map(|name| (&name.value, owner(name, name.span, false))).collect();
         for (name, resource) in all {
             for former in former(resource) {
                 let first = owners.entry(&former.value).or_insert_with(|| owner(name, former.span, true));
@@ -56,7 +55,7 @@ impl Resolver<'_> {
             is_former: false,
         };
         let mut owners: BTreeMap<NodeName, Owner> =
-            topology.node_ids().map(|id| (topology.node_name(id), owner(id))).collect_btree();
+            topology.node_ids().map(|id| (topology.node_name(id), owner(id))).collect();
         // One word renames all nodes of a pool, and gets one error.
         let mut reported = BTreeSet::new();
         for pool in topology.pool_ids() {
@@ -109,7 +108,7 @@ impl Resolver<'_> {
             }
             RenamedFrom::Nodes(names) => {
                 let ids: BTreeMap<&str, NodeId> =
-                    nodes.iter().map(|id| (topology[*id].name.as_str(), *id)).collect_btree();
+                    nodes.iter().map(|id| (topology[*id].name.as_str(), *id)).collect();
                 for (node, names) in names {
                     let Some(id) = ids.get(node.as_str()) else {
                         self.dangling("node of this pool", &["nodes"], node, ids.keys().copied());

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::iter::repeat;
 
-use crate::collections::CollectBTree as _;
 use crate::document::{Provider, Scope};
 use crate::scalar::{ListenerProtocol, PortNumber, PortRange, Protocol, Publish};
 use crate::topology::bridges::digest;
@@ -34,10 +33,10 @@ impl SecondPorts {
         let guests =
             topology.services.iter().filter(|service| matches!(service.network, ServiceNetwork::Of(_)));
         Self {
-            preferred: sites.map(preferred_port).collect_btree(),
+            preferred: sites.map(preferred_port).collect(),
             nodes_with_shared_namespaces: guests
                 .flat_map(|service| service.placement.iter().copied())
-                .collect_btree(),
+                .collect(),
         }
     }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::{self, Scope, Spanned};
 use crate::product::Server;
@@ -235,7 +234,7 @@ impl Resolver<'_> {
         let mut waiting: Vec<ServiceId> = topology.service_ids().collect();
         loop {
             let before = waiting.len();
-            let set: BTreeSet<ServiceId> = waiting.iter().copied().collect_btree();
+            let set: BTreeSet<ServiceId> = waiting.iter().copied().collect();
             waiting.retain(|service| needs(*service).any(|first| set.contains(&first)));
             if waiting.is_empty() {
                 return;

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::Resolver;
 use super::process::first;
-use crate::collections::CollectBTree as _;
 use crate::cycles::cycles;
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::product::contains;
@@ -18,8 +17,8 @@ impl Resolver<'_> {
         let has_cycle = self.diagnostics.iter().any(|error| error.id == "start-circle");
         let nodes = topology.node_ids().filter(|node| topology.processes_on(*node).next().is_some());
         let sets: BTreeSet<BTreeSet<ServiceId>> = nodes
-            .map(|node| topology.instances_on(node).iter().map(|one| topology[*one].service).collect_btree())
-            .collect_btree();
+            .map(|node| topology.instances_on(node).iter().map(|one| topology[*one].service).collect())
+            .collect();
         for services in sets {
             let services: Vec<ServiceId> = services.into_iter().collect();
             for (position, one) in services.iter().enumerate() {
@@ -58,7 +57,7 @@ impl Resolver<'_> {
                 );
             }
             let containers = pool.nodes.iter().flat_map(|node| topology.containers_on(*node));
-            for id in containers.map(|one| topology[one].service).collect_btree::<BTreeSet<_>>() {
+            for id in containers.map(|one| topology[one].service).collect::<BTreeSet<_>>() {
                 // A missing image was reported.
                 if topology[id].image.is_empty() {
                     continue;

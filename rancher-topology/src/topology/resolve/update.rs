@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::Resolver;
 use super::second_ports::SecondPorts;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{Provider, Quorum, Update};
 use crate::product::{named_or_recognised, written_volumes};
@@ -22,10 +21,10 @@ impl Resolver<'_> {
             ServiceNetwork::Of(owner) => Some(owner),
             _ => None,
         });
-        let owners: BTreeSet<ServiceId> = owners.collect_btree();
+        let owners: BTreeSet<ServiceId> = owners.collect();
         let label_readers = topology.services.iter().filter(|service| service.mounts_docker_socket());
         let nodes_with_readers: BTreeSet<NodeId> =
-            label_readers.flat_map(|service| service.placement.iter().copied()).collect_btree();
+            label_readers.flat_map(|service| service.placement.iter().copied()).collect();
         // After an error, the placements and the ports can be incomplete.
         let ports = self.diagnostics.is_empty().then(|| SecondPorts::new(topology));
 

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Nat, Provider, Scheme, Spanned, VpcEndpoint};
 use crate::scalar::Name;
@@ -38,7 +37,7 @@ pub(super) fn database_subnets(
     is_cache: bool,
 ) -> Known<Vec<SubnetId>> {
     let all = (0..subnets.len()).map(SubnetId);
-    let zones: BTreeSet<_> = subnets.iter().filter(|own| own.private).map(|own| &own.zone).collect_btree();
+    let zones: BTreeSet<_> = subnets.iter().filter(|own| own.private).map(|own| &own.zone).collect();
     if zones.len() < 2 {
         let because = if is_cache {
             "every subnet; a standby needs a second zone"
@@ -106,8 +105,7 @@ impl Resolver<'_> {
     }
 
     pub(super) fn vpc_endpoints(&self) -> Vec<VpcEndpoint> {
-        let all: BTreeSet<_> =
-            self.document.network.vpc_endpoints.iter().map(|own| own.value).collect_btree();
+        let all: BTreeSet<_> = self.document.network.vpc_endpoints.iter().map(|own| own.value).collect();
         all.into_iter().collect()
     }
 
@@ -232,7 +230,7 @@ impl Resolver<'_> {
         if *topology.network.nat == Nat::None || topology.network.id.is_some() {
             return;
         }
-        let used: BTreeSet<SubnetId> = topology.nodes.iter().map(|node| node.subnet).collect_btree();
+        let used: BTreeSet<SubnetId> = topology.nodes.iter().map(|node| node.subnet).collect();
         let lacking: Vec<&Subnet> =
             used.iter().map(|id| &topology[*id]).filter(|own| own.private && own.nat.is_none()).collect();
         let help = if topology.subnets.iter().all(|subnet| subnet.private) {
@@ -258,12 +256,8 @@ impl Resolver<'_> {
     }
 
     fn public_balancers(&mut self, topology: &Topology) {
-        let public: BTreeSet<_> = topology
-            .subnets
-            .iter()
-            .filter(|own| !own.private)
-            .filter_map(|own| own.zone.as_ref())
-            .collect_btree();
+        let public: BTreeSet<_> =
+            topology.subnets.iter().filter(|own| !own.private).filter_map(|own| own.zone.as_ref()).collect();
         for (balancer, spec) in topology.load_balancers.iter().zip(self.document.load_balancers.values()) {
             if *balancer.scheme != Scheme::InternetFacing {
                 continue;
@@ -282,7 +276,7 @@ impl Resolver<'_> {
                 .targets
                 .iter()
                 .filter_map(|id| topology[topology[*id].subnet].zone.as_ref())
-                .collect_btree();
+                .collect();
             for zone in zones.difference(&public) {
                 let message =
                     format!("`{}` has targets in {zone}, which has no public subnet", balancer.name);

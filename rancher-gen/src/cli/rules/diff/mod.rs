@@ -9,7 +9,6 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use crate::exit::Exit;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::netfilter::{Change, Difference, InterfacePattern, Kind, Sent, SentTo, Unfollowed};
 use rancher_topology::packet::{Family, Field, Intervals, Known};
 
@@ -96,7 +95,7 @@ fn way(chain: ChainName, mut change: Change) -> Way {
 /// Returns the reasons for an unknown result: effects that are not modelled, and rules whose match is unknown.
 fn why(ways: &[Way], exit: Exit, rules: [(&Path, &Rules); 2]) -> Vec<String> {
     let mut all = Vec::new();
-    let apart: BTreeSet<_> = ways.iter().flat_map(|way| way.change.apart()).copied().collect_btree();
+    let apart: BTreeSet<_> = ways.iter().flat_map(|way| way.change.apart()).copied().collect();
     // A certain difference in a filtering table is already listed in full. Other tables can have further effects.
     let is_listed = |table: &str| exit == Exit::No && ["filter", "security"].contains(&table);
     for (table, chain) in apart.into_iter().filter(|(table, _)| !is_listed(table)) {
@@ -117,7 +116,7 @@ fn why(ways: &[Way], exit: Exit, rules: [(&Path, &Rules); 2]) -> Vec<String> {
         let unsure: BTreeSet<(usize, String)> = hooks
             .flat_map(|hook| rules.unsure(facts, hook))
             .map(|rule| (rule.line, located(path, rule)))
-            .collect_btree();
+            .collect();
         let unsure = unsure.into_iter().map(|(_, rule)| rule);
         let unlisted: Vec<String> = unsure.filter(|rule| !all.contains(rule)).collect();
         all.extend(unlisted);
@@ -150,8 +149,7 @@ fn rules_of_one(table: &str, rules: [(&Path, &Rules); 2]) -> Vec<String> {
         let chains = rules[at].1.rules.tables.get(table).into_iter().flat_map(|table| table.chains.values());
         chains.flat_map(|chain| &chain.rules).collect::<Vec<_>>()
     };
-    let texts =
-        [0, 1].map(|at| of(at).into_iter().map(|rule| rule.text.as_str()).collect_btree::<BTreeSet<_>>());
+    let texts = [0, 1].map(|at| of(at).into_iter().map(|rule| rule.text.as_str()).collect::<BTreeSet<_>>());
     let only = |at: usize| {
         let other = &texts[1 - at];
         let all = of(at).into_iter().filter(|rule| !other.contains(rule.text.as_str()));

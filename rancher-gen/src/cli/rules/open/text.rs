@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use crate::read::host::Missing;
 use crate::report::wrapped;
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::netfilter::open::{Backend, Clients, Closed, Doubt, OpenPort, Selection};
 use rancher_topology::packet::Family;
 
@@ -39,7 +38,7 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         let _ = writeln!(out, "\n{}", wrapped(&format!("Warning: {warning}"), WIDTH));
     }
     let doubts: BTreeSet<&Doubt> =
-        answer.rows().flat_map(|row| row.doubts.iter().take(MOST_LISTED)).collect_btree();
+        answer.rows().flat_map(|row| row.doubts.iter().take(MOST_LISTED)).collect();
     for doubts in Vec::from_iter(&doubts).chunk_by(|one, other| one.cause == other.cause) {
         let title = format!("Unknown: {}", explain(doubts[0].cause).1);
         out.push_str(&listing(
@@ -48,7 +47,7 @@ pub(super) fn text(answer: &Answer, args: &Args) -> String {
         ));
     }
     let mut rules: BTreeMap<usize, &str> =
-        answer.rows().flat_map(|row| rules(row).into_iter().take(MOST_LISTED)).collect_btree();
+        answer.rows().flat_map(|row| rules(row).into_iter().take(MOST_LISTED)).collect();
     rules.retain(|line, _| doubts.iter().all(|doubt| doubt.line != *line));
     out + &listing("Rules that decide:", &rules)
 }

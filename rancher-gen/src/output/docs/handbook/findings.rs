@@ -1,7 +1,6 @@
 //! The errors and warnings of `validate`, for the weak points on the main page.
 
 use rancher_topology::Severity;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::lint::Report;
 use serde::Serialize;
 
@@ -26,7 +25,7 @@ pub(super) fn of(report: Option<&Report>) -> Findings {
     let Some(report) = report else { return Findings::default() };
     let mut findings: Vec<_> =
         report.findings.iter().filter(|finding| finding.severity != Severity::Note).collect();
-    findings.order_by_key(|finding| (finding.severity, finding.id, finding.message.as_str()));
+    findings.sort_by_key(|finding| (finding.severity, finding.id, finding.message.as_str()));
     let rows = findings.iter().take(MOST_LISTED).map(|finding| FindingRow {
         is_error: finding.severity == Severity::Error,
         id: finding.id,

@@ -1,7 +1,6 @@
 //! The details of a row, a column or a flow.
 
 use rancher_topology::Span;
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::flow::{ConnectionEndpoint, FlowEndpoint, FlowId};
 use rancher_topology::policy::{EffectiveRule, GroupRef, Member, RulePeer};
@@ -147,7 +146,7 @@ impl Page<'_> {
         let Some(live) = live else { return Block::default() };
         let topology = self.analysis.topology;
         let mut all: Vec<_> = instances.map(|id| (id, live.health(topology, id))).collect();
-        all.order_by_key(|(_, health)| {
+        all.sort_by_key(|(_, health)| {
             health.and_then(|own| own.is_healthy).map_or(1, |is_healthy| 2 * u8::from(is_healthy))
         });
         let rows = all.into_iter().map(|(id, health)| {

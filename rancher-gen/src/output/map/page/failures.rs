@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::failure::{
     Cut, Durability, Failure, Outcome, Search, Simulation, SmallestFailures, Thing,
 };
@@ -90,7 +89,7 @@ impl Page<'_> {
     fn mark_nodes(&self, simulation: &Simulation<'_>, result: &Outcome, panel: &mut Panel) {
         let columns = &self.map.columns;
         let zones = result.failures.iter().filter(|one| matches!(one, Failure::Zone(_)));
-        let zones: BTreeSet<&str> = zones.map(|one| simulation.failure_name(*one)).collect_btree();
+        let zones: BTreeSet<&str> = zones.map(|one| simulation.failure_name(*one)).collect();
         for (position, zone) in columns.zones.iter().enumerate() {
             if zone.name.as_ref().is_some_and(|(name, _)| zones.contains(name.as_str())) {
                 panel.marks.push((format!("z{position}"), "off"));
@@ -162,7 +161,7 @@ impl Page<'_> {
         let mut lost = result.lost_flows.iter().peekable();
         let flows = self.analysis.flows;
         let lost: BTreeSet<_> =
-            flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect_btree();
+            flows.flow_ids().filter(|id| lost.next_if_eq(&&flows[*id]).is_some()).collect();
         for (position, edge) in self.map.edges.iter().enumerate() {
             // A server without its quorum can still accept connections, but it cannot serve them.
             let flows = &edge.traffic.flows;
@@ -195,7 +194,7 @@ impl Page<'_> {
                 .map(move |row| [vec![name.clone(), kind.replace('-', " ").into()], row].concat())
         });
         let mut singles: Vec<_> = search.singles.iter().zip(smallest::singles(simulation, search)).collect();
-        singles.order_by_key(|(single, _)| single.outcome.nothing_is_lost());
+        singles.sort_by_key(|(single, _)| single.outcome.nothing_is_lost());
         let singles = singles.into_iter().map(|(single, [kind, names, loses])| {
             vec![kind.into(), Cell::link(names, self.question_of(&single.failures[..1])), loses.into()]
         });

@@ -6,7 +6,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use rancher_topology::Diagnostic;
-use rancher_topology::collections::{CollectBTree as _, OrderByKey as _};
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
 
@@ -52,7 +51,7 @@ impl Page<'_> {
         let mut folders = self.tree().folders();
         folders.retain(|folder| !["docs/", "mkdocs/", "nodes/"].contains(folder));
         // `deploy` does not use the playbook.
-        folders.order_by_key(|folder| *folder == "ansible/");
+        folders.sort_by_key(|folder| *folder == "ansible/");
         blocks.extend(folders.into_iter().map(|folder| self.folder(folder, |_, _| true)));
         let documents = [
             "README.md",
@@ -124,12 +123,8 @@ impl Page<'_> {
         let instances =
             nodes.iter().flat_map(|node| services.iter().filter_map(|id| topology.instance_on(*id, *node)));
         let containers: Vec<_> = instances.map(|id| topology.container_name(id)).collect();
-        let names: BTreeSet<&str> = services
-            .iter()
-            .map(|id| &topology[*id].name)
-            .chain(&containers)
-            .map(Name::as_str)
-            .collect_btree();
+        let names: BTreeSet<&str> =
+            services.iter().map(|id| &topology[*id].name).chain(&containers).map(Name::as_str).collect();
         // A service has folders and units with its name, or else an entry in a compose file.
         let is_own = |file: &str, text: &str| {
             let owner = file

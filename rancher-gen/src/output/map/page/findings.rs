@@ -1,6 +1,5 @@
 //! The findings on the page. It gives their lines, and no text of the file.
 
-use rancher_topology::collections::OrderByKey as _;
 use rancher_topology::lint::Report;
 use rancher_topology::{Diagnostic, Severity};
 use serde::Serialize;
@@ -43,7 +42,7 @@ impl Page<'_> {
     pub(super) fn findings(&self) -> Panel {
         let report = self.report;
         let mut all: Vec<&Diagnostic> = report.findings.iter().collect();
-        all.order_by_key(|finding| finding.severity);
+        all.sort_by_key(|finding| finding.severity);
         let more =
             (all.len() > MOST_ROWS).then(|| format!("The command lists {} more.", all.len() - MOST_ROWS));
         let accepted = report.allowed.iter().map(|one| {

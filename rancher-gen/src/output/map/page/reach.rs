@@ -5,7 +5,6 @@ use super::panel::{Block, Cell, Form, Panel, Tone};
 use crate::answers::InvalidQuestion;
 use crate::answers::reach::{self, Detail, Group, OneWay, Said};
 use crate::output::map::rows::{Row, Subject};
-use rancher_topology::collections::OrderByKey as _;
 
 /// The most groups of ports and pairs on a panel.
 const MOST_GROUPS: usize = 12;
@@ -24,7 +23,7 @@ impl Page<'_> {
             reach::ask(&self.analysis, from, to, port.map(reach::port).transpose()?, Detail::BestPath)?;
         // The first group is drawn, so it has to be one that decides.
         let verdict = answer.verdict;
-        answer.answers.order_by_key(|group| group.verdict != verdict);
+        answer.answers.sort_by_key(|group| group.verdict != verdict);
         let is_mixed = answer.answers.iter().any(|group| group.verdict != verdict);
         let title = match (verdict, is_mixed) {
             (Said::Admitted, false) => "Yes",

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::audit::{self, Fact, Item};
-use rancher_topology::collections::CollectBTree as _;
 use serde_json::Value;
 
 use super::{As, Facts, Row};
@@ -44,7 +43,7 @@ impl Reader {
             .into_iter()
             .flat_map(|key| self.strings(resource, key, &values[key]))
             .map(Item::Word)
-            .collect_btree();
+            .collect();
         facts.insert(Fact::MoreAddresses, audit::Value::All(more));
         // EC2 API Reference, InstanceState.
         let running = match values["instance_state"].as_str() {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::audit::{self, Fact, Item};
-use rancher_topology::collections::CollectBTree as _;
 use rancher_topology::scalar::ListenerPort;
 use serde_json::Value;
 
@@ -134,7 +133,7 @@ fn forward(group: &Value, all: &[&Value]) -> String {
     let others: BTreeSet<String> = parts(all, ATTACHMENT, group)
         .filter(|one| one["port"].as_u64().is_some_and(|port| port != 0 && group["port"] != port))
         .map(|one| format!("{} on {}", one["port"], text(&one["target_id"])))
-        .collect_btree();
+        .collect();
     [port(group)].into_iter().chain(others).collect::<Vec<_>>().join(", ")
 }
 

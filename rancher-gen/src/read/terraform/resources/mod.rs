@@ -13,7 +13,6 @@ pub(super) mod vpc;
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::audit::{self, Fact, Item, LiveResource, ResourceKind};
-use rancher_topology::collections::CollectBTree as _;
 use serde_json::Value;
 
 use super::{Reader, address, is_elsewhere, kind};
@@ -90,7 +89,7 @@ impl Reader {
         let elastic: BTreeSet<&str> = elastic
             .flat_map(|one| ["instance", "instance_id"].map(|key| one["values"][key].as_str()))
             .flatten()
-            .collect_btree();
+            .collect();
         let rendered: Vec<&Value> = all.iter().copied().filter(|one| vpc::is_rendered(one)).collect();
         for resource in all {
             let first_note = self.read.notes.len();

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::flow::FlowEndpoint;
 use crate::lint::database::databases;
@@ -61,7 +60,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             FlowEndpoint::Service(client) => Some(client),
             _ => None,
         });
-        for client in clients.collect_btree::<BTreeSet<_>>() {
+        for client in clients.collect::<BTreeSet<_>>() {
             let Some((off, on)) = plaintext(cx, client, id) else { continue };
             let (name, client) = (&database.name, &cx.topology[client]);
             findings.push(

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::stored_data;
@@ -38,7 +37,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for id in topology.service_ids() {
         let service = &topology[id];
-        let pools: BTreeSet<_> = service.placement.iter().map(|node| topology[*node].pool).collect_btree();
+        let pools: BTreeSet<_> = service.placement.iter().map(|node| topology[*node].pool).collect();
         for disk in pools.into_iter().filter_map(|pool| topology[pool].data_disk.as_ref()) {
             let Some(source) = stored_data(topology, id).into_iter().find(|source| !disk.holds(source))
             else {

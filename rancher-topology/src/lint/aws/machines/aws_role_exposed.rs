@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Severity, Span};
 use crate::document::{Deploy, Scheme};
 use crate::flow::{FlowEndpoint, Reason};
@@ -58,8 +57,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let service = &topology[id];
         let is_on_host =
             topology[topology.namespace_service(id)].network == ServiceNetwork::Host && !service.is_in_pods();
-        let pools: BTreeSet<PoolId> =
-            service.placement.iter().map(|node| topology[*node].pool).collect_btree();
+        let pools: BTreeSet<PoolId> = service.placement.iter().map(|node| topology[*node].pool).collect();
         let mut open = pools.into_iter().filter(|pool| is_on_host || topology.metadata_hops(*pool) > 1);
         let Some((pool, stake)) = open.find_map(|pool| Some((pool, at_stake(cx, id, pool)?))) else {
             continue;
@@ -98,7 +96,7 @@ pub(super) fn at_stake(cx: &Context<'_>, id: ServiceId, pool: PoolId) -> Option<
             span: database.span,
         });
     }
-    let own: BTreeSet<_> = topology[id].secrets().collect_btree();
+    let own: BTreeSet<_> = topology[id].secrets().collect();
     let mut neighbours =
         nodes().flat_map(|node| topology.instances_on(*node)).map(|one| &topology[topology[*one].service]);
     let of_neighbour = neighbours.find_map(|other| {
@@ -172,5 +170,5 @@ pub(super) fn public_services(cx: &Context<'_>) -> BTreeSet<ServiceId> {
         }));
     }
     let service = |endpoint| if let FlowEndpoint::Service(id) = endpoint { Some(id) } else { None };
-    seen.into_iter().filter_map(service).collect_btree()
+    seen.into_iter().filter_map(service).collect()
 }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::{IpNet, Ipv4Net};
 
 use super::{At, Work};
-use crate::collections::OrderByKey as _;
 use crate::flow::FlowEndpoint;
 use crate::policy::admission::need::{Need, Part};
 use crate::policy::admission::space::all_of;
@@ -129,7 +128,7 @@ impl Work<'_> {
             .filter(|rule| !rule.stays && !rule.peers.intersection(&about).is_empty())
             .filter_map(|rule| Some((rule.network(self.space.topology)?, rule.peers.clone())))
             .collect();
-        stated.order_by_key(|(_, peers)| std::cmp::Reverse(size(peers)));
+        stated.sort_by_key(|(_, peers)| std::cmp::Reverse(size(peers)));
         let staying = self.rules_at(class, atom).filter(|rule| rule.stays);
         let mut known = all_of(staying.map(|rule| rule.peers.clone()));
         for (peer, peers) in stated {

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
 use super::{Least, Quota, Wider, Work};
-use crate::collections::OrderByKey as _;
 use crate::policy::admission::aggregate::Aggregation;
 use crate::policy::admission::space::all_of;
 use crate::policy::admission::words::{by_group, meaning, size};
@@ -107,7 +106,7 @@ impl Work<'_> {
             }
             all.retain(|choice| !choice.peers.is_empty());
         }
-        all.order_by_key(|choice| (choice.rules, choice.others));
+        all.sort_by_key(|choice| (choice.rules, choice.others));
         let mut fewest = None;
         all.retain(|choice| {
             let fewer = fewest.is_none_or(|fewest| choice.others < fewest);

@@ -13,7 +13,6 @@ use super::need::Need;
 use super::space::{Space, all_of};
 use super::words::{meaning, narrowest, size};
 use super::{Admission, Blocked, Direction, RuleId, StatedRule};
-use crate::collections::{CollectBTree as _, OrderByKey as _};
 use crate::flow::{FlowEndpoint, FlowGraph};
 use crate::policy::{Endpoints, GroupRef, Member, RulePeer, SecurityPolicy, Services};
 use crate::scalar::Peer;
@@ -278,7 +277,7 @@ impl<'a> Work<'a> {
             placed
                 .extend(places.map(|(group, classes)| (named.clone(), (group, atom, peer.clone(), classes))));
         }
-        placed.order_by_key(|(named, _)| size(named));
+        placed.sort_by_key(|(named, _)| size(named));
         let topology = self.space.topology;
         // Each DNS name keeps its own rule.
         let host = |peer: &Peer| topology.external_of(peer).filter(|id| topology[*id].is_anywhere());
@@ -329,11 +328,11 @@ impl<'a> Work<'a> {
             own.any(|rule| !rule.peers.intersection(peers).is_empty())
         };
         let candidates: BTreeSet<GroupRef> =
-            classes.iter().flat_map(|class| &self.classes[*class].groups).copied().collect_btree();
+            classes.iter().flat_map(|class| &self.classes[*class].groups).copied().collect();
         let mut ranked: Vec<(GroupRef, BTreeSet<usize>)> = candidates
             .into_iter()
             .filter(|group| matches!(self.space.policy[*group].origin, Origin::Stated))
-            .map(|group| (group, self.in_group[&group].intersection(classes).copied().collect_btree()))
+            .map(|group| (group, self.in_group[&group].intersection(classes).copied().collect()))
             .collect();
         // Prefer the fewest other members, then the most classes, then a group that already has a matching rule.
         ranked.sort_by_cached_key(|(group, held)| {
@@ -342,7 +341,7 @@ impl<'a> Work<'a> {
         let (mut left, mut chosen) = (classes.clone(), Vec::new());
         for (group, held) in ranked {
             if held.iter().any(|class| left.contains(class)) {
-                left = left.difference(&held).copied().collect_btree();
+                left = left.difference(&held).copied().collect();
                 chosen.push((group, held));
             }
         }

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::Scheme;
 use crate::scalar::{Peer, Ports, Protocol};
@@ -53,7 +52,7 @@ fn rules(
         let pools = |id: GroupId| topology.pools.iter().filter(move |pool| pool.groups.contains(&id));
         groups.iter().copied().min_by_key(|id| pools(*id).map(|pool| pool.nodes.len()).sum::<usize>())
     };
-    let pools: BTreeSet<_> = group.targets.iter().map(|node| topology[*node].pool).collect_btree();
+    let pools: BTreeSet<_> = group.targets.iter().map(|node| topology[*node].pool).collect();
     for pool in pools.into_iter().map(|id| &topology[id]) {
         for ports in group.forward.sockets().filter(|ports| !pool.groups.iter().any(|id| allows(*id, *ports)))
         {

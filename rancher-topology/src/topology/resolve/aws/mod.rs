@@ -13,7 +13,6 @@ use std::net::Ipv4Addr;
 
 use indexmap::IndexMap;
 
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::{Diagnostic, MOST_PLACES, Span};
 use crate::document::{Deploy, Document, Lost, OneOrMany, Provider, Spanned};
 use crate::scalar::Name;
@@ -73,12 +72,12 @@ fn sizes(document: &Document, topology: &Topology, diagnostics: &mut Vec<Diagnos
 fn overfull(document: &Document, diagnostics: &[Diagnostic]) -> BTreeSet<PoolId> {
     let outside = diagnostics.iter().filter(|diagnostic| diagnostic.id == "address-outside-subnet");
     let places: BTreeSet<Span> =
-        outside.flat_map(|diagnostic| &diagnostic.labels).map(|label| label.span).collect_btree();
+        outside.flat_map(|diagnostic| &diagnostic.labels).map(|label| label.span).collect();
     let pools = document.nodes.values().enumerate();
     pools
         .filter(|(_, spec)| spec.first_address.values().any(|start| places.contains(&start.span)))
         .map(|(position, _)| PoolId(position))
-        .collect_btree()
+        .collect()
 }
 
 /// "Subnet CIDR blocks", Amazon VPC User Guide: AWS reserves the first four addresses and the last one.

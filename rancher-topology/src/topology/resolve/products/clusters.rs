@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
-use crate::collections::CollectBTree as _;
 use crate::diagnostic::Diagnostic;
 use crate::document::{Quorum, Scope};
 use crate::scalar::{self, Name, Ports};
@@ -109,7 +108,7 @@ impl Resolver<'_> {
             let Some(theirs) = server.product.as_ref().filter(|_| id != client || instances > 1) else {
                 continue;
             };
-            let is_spread = server.placement.iter().collect_btree::<BTreeSet<_>>().len() == instances;
+            let is_spread = server.placement.iter().collect::<BTreeSet<_>>().len() == instances;
             for port in theirs.open_ports().filter(|port| product.uses(port)) {
                 let ports = match port.port.value {
                     scalar::Traffic::Ports(ports) => ports,

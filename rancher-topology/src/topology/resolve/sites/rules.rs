@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use indexmap::IndexMap;
 
 use super::{HTTP, HTTPS, Site};
-use crate::collections::OrderByKey as _;
 use crate::document::{ListenerRule, OneOrMany, Spanned};
 use crate::scalar::{DnsName, HealthTarget, ListenerPort, ListenerProtocol, Text};
 use crate::topology::aws_rules::MOST_VALUES_OF_A_CONDITION;
@@ -40,7 +39,7 @@ impl Rules<'_> {
                 }
             }
         }
-        rules.order_by_key(|(rank, _)| *rank);
+        rules.sort_by_key(|(rank, _)| *rank);
         rules.into_iter().map(|(_, rule)| rule).collect()
     }
 
