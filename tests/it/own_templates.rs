@@ -10,11 +10,11 @@ use crate::support::examples::{top, topology};
 
 const PRIVATE_SITE: &str = "
 name: club
-nodes: {app: {os: debian-13, engine: docker-26, hosts: {n: 10.0.0.1}}}
+nodes: {app: {os: debian-13, engine: docker-26, hosts: {n: 10.0.0.1, m: 10.0.0.2}}}
 endpoints: {office: {addresses: 192.0.2.0/25}}
 services:
-  site: {image: 'site:1', domain: club.example.com, listen: 80, health: /, clients: office, read-only: true}
-  db: {image: 'db:1', volumes: '/srv/db:/data'}
+  site: {image: 'site:1', placement: app, domain: club.example.com, listen: 80, health: /, clients: office, read-only: true}
+  db: {image: 'db:1', placement: n, volumes: '/srv/db:/data'}
 ";
 
 const DISK: &str = "node/changes/host/disk.sh";
@@ -73,7 +73,7 @@ fn a_template_that_drops_a_protection_is_refused() {
     ] {
         let text = built_in(path);
         assert!(rendered_with(&[(path, &text)]).is_ok(), "{path}");
-        let message = rendered_with(&[(path, &text.replace(protection, "other"))]).expect_err(protection);
+        let message = rendered_with(&[(path, &text.replace(protection, "other"))]).err().expect(path);
         assert!(message.contains(path) && message.contains(protection), "{message}");
     }
 }

@@ -38,6 +38,8 @@ pub(super) struct Proxy {
     readiness: Readiness,
     redirect: Option<Redirect>,
     backends: Vec<Backend>,
+    /// The backend for requests that match no rule.
+    default: Option<Backend>,
 }
 
 #[derive(Serialize)]
@@ -87,6 +89,7 @@ pub(super) fn proxy(
         redirect: listener
             .redirect
             .map(|to| Redirect { port: to.port, tls: to.protocol.needs_certificate() }),
+        default: listener.default_group().and(backends.first().cloned()),
         backends,
     })
 }
