@@ -46,8 +46,13 @@ keeps_password() { # CONTAINER
     return 1
 }
 
+# A restore records only the wanted value. That is no change for the clients, and must not stop its repetition.
+is_changing_password() { # ACCOUNT
+    has_known_passwords "containers/$1" && [ "$(known_passwords "containers/$1" "$(wanted_password "$1")" | wc -l)" -gt 1 ]
+}
+
 password_is_due() { # ACCOUNT
-    has_known_passwords "containers/$1" || { has_used_data && gets_other_password "$1" && keeps_password "${1%/*}"; }
+    is_changing_password "$1" || { has_used_data && gets_other_password "$1" && keeps_password "${1%/*}"; }
 }
 
 run_password_script() { # login|change ACCOUNT PASSWORD [NEW-PASSWORD]
