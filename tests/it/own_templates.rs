@@ -13,7 +13,7 @@ name: club
 nodes: {app: {os: debian-13, engine: docker-26, hosts: {n: 10.0.0.1, m: 10.0.0.2}}}
 endpoints: {office: {addresses: 192.0.2.0/25}}
 services:
-  site: {image: 'site:1', placement: app, domain: club.example.com, listen: 80, health: /, clients: office, read-only: true}
+  site: {image: 'site:1', placement: app, domain: club.example.com, listen: 80, health: /, clients: office}
   db: {image: 'db:1', placement: n, volumes: '/srv/db:/data'}
 ";
 
@@ -67,13 +67,13 @@ fn a_template_that_drops_a_protection_is_refused() {
         ("haproxy/requests.cfg.j2", "http-request deny"),
         ("haproxy/backend.cfg.j2", ":second"),
         ("haproxy/initial.state.j2", ":second"),
-        ("compose/compose.yaml.j2", "read_only:"),
+        ("iptables/firewall.sh.j2", "repair)"),
         ("systemd/job.sh.j2", "guard.sh waiting"),
         ("systemd/job.sh.j2", "/stand-ins"),
     ] {
         let text = built_in(path);
         assert!(rendered_with(&[(path, &text)]).is_ok(), "{path}");
-        let message = rendered_with(&[(path, &text.replace(protection, "other"))]).err().expect(path);
+        let message = rendered_with(&[(path, &text.replace(protection, "other"))]).expect_err(path);
         assert!(message.contains(path) && message.contains(protection), "{message}");
     }
 }

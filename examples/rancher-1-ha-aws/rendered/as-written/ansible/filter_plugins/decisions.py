@@ -106,7 +106,9 @@ def health_of(node: Node, record: Record) -> Health:
     return {"name": node["name"], "services": node["services"], "state": state, "health": result.get("health", [])}
 
 
-def service_of(container: str) -> str:
+def service_of(node: Health, container: str) -> str:
+    if container in node["services"]:
+        return container
     return re.sub(r"_[0-9]+$", "", container)
 
 
@@ -117,7 +119,7 @@ def problems(node: Health) -> list[Risk]:
         why = "is not installed" if node["state"] == "replaced" else "cannot be checked"
         texts = {service: f"{why} on {name}" for service in node["services"]}
     else:
-        texts = {service_of(one): f"is not healthy on {name}: {why}" for one, why in node["health"] if why is not None}
+        texts = {service_of(node, one): f"is not healthy on {name}: {why}" for one, why in node["health"] if why is not None}
     return [{"service": service, "node": name, "text": f"{service} {text}"} for service, text in texts.items()]
 
 
@@ -129,7 +131,7 @@ def at_risk(nodes: Sequence[Health], interrupt: Sequence[str]) -> dict[str, list
             down[problem["service"]].append(problem)
 
     def risks(node: Health) -> list[Risk]:
-        healthy = {service_of(one) for one, why in node["health"] if why is None}.difference(interrupt)
+        healthy = {service_of(node, one) for one, why in node["health"] if why is None}.difference(interrupt)
         return [one for service in sorted(healthy) for one in down[service] if one["node"] != node["name"]]
 
     return {node["name"]: risks(node) for node in nodes}
