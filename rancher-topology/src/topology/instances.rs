@@ -72,13 +72,24 @@ impl Topology {
     /// Finds the service of a container or a host process, by the name that a node reports.
     ///
     /// A container of an earlier version counts too, if it has the service's name with or without a number: `web_2`.
+    /// If services on different nodes share the name of a container, only the service of that name is found.
     #[must_use]
     pub fn service_of_container(&self, container: &str) -> Option<ServiceId> {
-        let is_stated = |id: &ServiceId| self[*id].options.container_name.as_deref() == Some(container);
-        self.service_ids()
-            .find(is_stated)
-            .or_else(|| self.service_named(container))
-            .or_else(|| self.service_named(without_number(container)))
+        let stem = without_number(container);
+        let mut owners = self.service_ids().filter(|id| {
+            let service = &self[*id];
+            match service.naming {
+                Naming::Plain => {
+                    service.options.container_name.as_ref().unwrap_or(&service.name).as_str() == container
+                }
+                Naming::Numbered => stem != container && service.name.as_str() == stem,
+            }
+        });
+        match (owners.next(), owners.next()) {
+            (Some(owner), None) => Some(owner),
+            (Some(_), Some(_)) => self.service_named(stem),
+            (None, _) => self.service_named(container).or_else(|| self.service_named(stem)),
+        }
     }
 
     /// Returns the name of a container's service. For a service that is gone, that is the container's name without a number.

@@ -42,3 +42,19 @@ fn a_node_runs_the_service_of_its_container() {
         assert_eq!(topology.service_of_container(&container), Some(service), "{container}");
     }
 }
+
+#[test]
+fn a_container_belongs_to_the_service_that_gives_it_its_name() {
+    for (other, container, expected) in [
+        ("db_1: {image: o:1, placement: a, naming: numbered}", "db_1", "db"),
+        ("db_1: {image: o:1, placement: a, naming: numbered}", "db_1_1", "db_1"),
+        ("db_1: {image: o:1, placement: b}", "db_1", "db"),
+        ("cache: {image: o:1, placement: b, container-name: db}", "db", "cache"),
+        ("cache: {image: o:1, placement: b}", "cache_2", "cache"),
+        ("cache: {image: o:1, placement: b}", "gone_2", "gone"),
+    ] {
+        let text = format!("{}\n  {other}", file("db", "naming: numbered,", "postgres:17.6"));
+        let topology = rancher_topology::load(&text).unwrap();
+        assert_eq!(topology.service_name_of(container), expected, "{other}");
+    }
+}

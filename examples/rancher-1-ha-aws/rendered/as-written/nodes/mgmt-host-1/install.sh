@@ -11267,7 +11267,7 @@ await_servers() { # JOB
     if ! live; then die "--await-servers is for the running host, without --root"; fi
     while IFS=$TAB read -r job name addresses ports; do
         if [ "$job" != "$1" ]; then continue; fi
-        await_dump "$1" "${name%_[0-9]*}" </dev/null
+        await_dump "$1" "$(service_of "$name")" </dev/null
         waiting_for "$name to accept clients on port ${ports// / or }, before the job $1" '' poll_server "$1" "$name" "$addresses" "$ports" </dev/null
     done < <(job_server_list)
 }
