@@ -1,4 +1,4 @@
-//! Turns the bytes of a file into text. Every reader of a user's text file goes through here.
+//! Turns the bytes of a file into text.
 
 /// The text of a file, without a byte order mark.
 pub(crate) struct Decoded {

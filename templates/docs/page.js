@@ -326,8 +326,7 @@ function prepare() {
   /** @param {string[]} values */
   const options = (values) => values.map((value) => element("option", { value }));
   byId("words").replaceChildren(...options(words));
-  // A user's copy of the template can lack this list.
-  document.getElementById("servers")?.replaceChildren(...options([...data.domains, ...words]));
+  byId("servers").replaceChildren(...options([...data.domains, ...words]));
   const [map, { style }] = [onMap("svg")[0], byId("scroller")];
   for (const name of ["width", "height"]) style.setProperty(`--${name}`, map.getAttribute(name));
   style.setProperty("--grid", map.getAttribute("data-grid"));

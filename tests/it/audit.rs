@@ -333,22 +333,17 @@ fn the_outgoing_interface_is_known_only_for_connected_networks() {
 }
 
 #[test]
-fn names_in_any_encoding_stay_distinct() {
+fn names_that_differ_only_in_invalid_bytes_are_refused() {
     let folder = folder();
-    let live = folder.path().join("live.txt");
-    let mut bytes = fs::read(&live).unwrap();
     let rule = |name: u8| {
         [b"*raw\n:PREROUTING ACCEPT [0:0]\n-A PREROUTING -i v".as_slice(), &[name], b" -j DROP\nCOMMIT\n"]
             .concat()
     };
-    bytes.extend(rule(0xE4));
-    fs::write(&live, bytes).unwrap();
-    let ran = audit(folder.path(), &[]);
-    assert_eq!(ran.code, Some(0), "{}{}", ran.out, ran.err);
     fs::write(folder.path().join("old.txt"), rule(0xE4)).unwrap();
     fs::write(folder.path().join("new.txt"), rule(0xF6)).unwrap();
-    let differs = rancher_gen(folder.path(), &["diff", "--rules", "old.txt", "new.txt"]);
-    assert_eq!(differs.code, Some(1), "{}{}", differs.out, differs.err);
+    let ran = rancher_gen(folder.path(), &["diff", "--rules", "old.txt", "new.txt"]);
+    assert_eq!(ran.code, Some(4), "{}{}", ran.out, ran.err);
+    assert!(ran.err.contains("old.txt:3: this is not UTF-8") && ran.err.contains("iconv"), "{}", ran.err);
 }
 
 #[test]

@@ -65,6 +65,7 @@ fn a_script_that_lacks_a_function_is_refused() {
 fn a_template_that_drops_a_protection_is_refused() {
     for (path, protection) in [
         ("haproxy/requests.cfg.j2", "http-request deny"),
+        ("haproxy/requests.cfg.j2", ":busy if"),
         ("haproxy/backend.cfg.j2", ":second"),
         ("haproxy/initial.state.j2", ":second"),
         ("iptables/firewall.sh.j2", "repair)"),

@@ -47,6 +47,7 @@ const PROTECTIONS: &[Protection] = &[
         text: ":second ",
         loss: "a site is down after a release at its second port",
     },
+    Protection { templates: HAPROXY, text: ":busy if", loss: "a busy site refuses all requests" },
     Protection {
         templates: &["haproxy/initial.state.j2"],
         text: ":second ",

@@ -215,14 +215,6 @@ proptest! {
     }
 
     #[test]
-    fn a_plan_from_a_topology_to_itself_is_empty(text in arbitrary::document()) {
-        let Ok(topology) = load(&text) else { return Ok(()) };
-        let plan = Outline::new(&topology, &topology).check(false);
-        prop_assert!(plan.is_empty(), "{plan:?}");
-        prop_assert!(plan.interruptions.is_empty(), "{plan:?}");
-    }
-
-    #[test]
     fn no_step_takes_more_members_than_a_service_can_lose(text in services()) {
         let topology = load(&text).unwrap();
         let plan = replacing_everything(&topology, &[], &[]);

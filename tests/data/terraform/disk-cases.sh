@@ -29,7 +29,7 @@ refuses 'no disk is attached as /dev/sdp'
 attach_as /dev/sdp
 mkdir /srv/disk && touch /srv/disk/old
 refuses 'which the data disk would hide'
-grep 'Then follow https://.*/aws-disks.md#' told
+grep 'Then follow https://.*/aws/disks.md#' told
 rm /srv/disk/old
 # The source of this mount is /srv/disk within its file system, as for a container on a node.
 mkdir -p /srv/srv/disk /srv/container && mount --bind /srv/srv/disk /srv/container

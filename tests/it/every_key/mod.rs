@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::document::{read, read_in};
-use rancher_topology::failure::Simulation;
+use rancher_topology::failure::{Failure, Simulation};
 use rancher_topology::lint::Report;
 use rancher_topology::topology::Sources;
 use rancher_topology::validate::validate_with;
@@ -68,8 +68,10 @@ fn result(report: &Report, name: &'static str) -> String {
                 flow.reason,
             )
         });
-        let losses = Simulation::with_flows(topology, flows).search_losses(50);
-        return format!("{:?} {losses:?}", rows.collect::<Vec<_>>());
+        let simulation = Simulation::with_flows(topology, flows);
+        let zones: Vec<_> =
+            simulation.zone_ids().map(|zone| simulation.failure_name(Failure::Zone(zone))).collect();
+        return format!("{:?} {zones:?} {:?}", rows.collect::<Vec<_>>(), simulation.search_losses(50));
     }
     let rendered = match render_report(report, &TEMPLATES, &Selection { only: vec![name], node: None }) {
         Ok(rendered) => rendered.unwrap(),

@@ -57,7 +57,6 @@ impl Output for Docs {
         let picture = cx.templates.part("docs/topology.mmd.j2", &picture)?;
         let shared = cx.once(|| node::Shared::of(cx))?;
         let (pages, overview) = handbook::render(cx, out)?;
-        // Both pages get all values, because a user's copy of an earlier main page has the configuration.
         let page = page::page(cx, &shared.reach, picture, pages, overview);
         out.template(cx, "docs/README.md", "docs/README.md.j2", &page)?;
         if pages.configuration {
