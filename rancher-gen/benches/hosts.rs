@@ -11,7 +11,8 @@ use criterion::{Criterion, criterion_group, criterion_main};
 use rancher_gen::read::{host, iptables};
 use rancher_topology::audit::{self, Addresses};
 use rancher_topology::flow::FlowGraph;
-use rancher_topology::netfilter::{Change, Hook, HostFacts, Kind};
+use rancher_topology::netfilter::{Change, Hook, HostFacts};
+use rancher_topology::scalar::DifferenceKind;
 
 /// A border firewall: each network has a list of MAC addresses and a list of services.
 fn border() -> Vec<String> {
@@ -59,7 +60,7 @@ fn diff(texts: [&str; 2]) {
     for change in Change::on_ways((&old, &facts), (&new, &facts), [Hook::Input, Hook::Forward, Hook::Output])
     {
         let mut change = change.trusting_unchanged_rules((&old, &facts), (&new, &facts));
-        black_box((Kind::ALL.map(|kind| change.differences(kind)), change.sent_elsewhere()));
+        black_box((DifferenceKind::ALL.map(|kind| change.differences(kind)), change.sent_elsewhere()));
     }
 }
 

@@ -8,8 +8,8 @@ use std::hint::black_box;
 use std::time::Instant;
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
-use rancher_gen::output::map::Page;
-use rancher_gen::output::{Selection, render, render_report};
+
+use rancher_gen::output::{Output, Selection, built_in, render, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::{load, validate};
 
@@ -41,21 +41,23 @@ fn fleet(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Prints the share of the map and the page in rendering 5,000 nodes. The goal is at most a tenth.
+/// Prints the share of the documentation, with the map and its page, in rendering 5,000 nodes.
 fn map(_: &mut Criterion) {
     let (templates, report) = (Templates::embedded(), validate(FLEET));
-    let round = |_| {
+    let time = |selection: &Selection| {
         let start = Instant::now();
-        let tree = render_report(&report, &templates, &Selection::default()).unwrap().unwrap().tree;
-        let (whole, start) = (start.elapsed(), Instant::now());
-        let page = Page::rendered(&report, &templates, Some(&tree)).unwrap();
-        black_box((page.picture().unwrap(), page.html(None).unwrap()));
-        (start.elapsed(), whole)
+        black_box(render_report(&report, &templates, selection).unwrap());
+        start.elapsed()
     };
-    let mut rounds: Vec<_> = (0..5).map(round).collect();
+    let others = built_in().into_iter().map(Output::name).filter(|name| *name != "docs");
+    let (docs, others) = (Selection::only(["docs"]), Selection::only(others));
+    let mut rounds: Vec<_> = (0..5).map(|_| (time(&docs), time(&others))).collect();
     rounds.sort();
-    let (own, rest) = (rounds[2].0, rounds[2].1.saturating_sub(rounds[2].0));
-    println!("map and page: {own:.0?}; all other files: {rest:.0?}; ratio {:.3}", own.div_duration_f64(rest));
+    let (docs, others) = rounds[2];
+    println!(
+        "documentation: {docs:.0?}; all other files: {others:.0?}; ratio {:.3}",
+        docs.div_duration_f64(others)
+    );
 }
 
 criterion_group!(benches, map, seed, fleet);

@@ -16,7 +16,8 @@ use rancher_gen::read::iptables;
 use rancher_topology::netfilter::{
     AddressSet, Change, Dimension, Entry, Filter, Hook, HostFacts, RuleSet, openings,
 };
-use rancher_topology::packet::{Family, Intervals, number};
+use rancher_topology::packet::{Family, number};
+use rancher_topology::scalar::Intervals;
 
 /// A generator of the rules of a rule set.
 type Kind = (&'static str, fn(&mut Rng, usize) -> String);

@@ -2,7 +2,6 @@
 
 use std::fmt::Display;
 use std::io;
-use std::panic::AssertUnwindSafe;
 
 use rancher_topology::Diagnostic;
 
@@ -47,8 +46,7 @@ pub enum Error {
         /// What went wrong.
         kind: ErrorKind,
         /// The value of `source()`.
-        #[doc(hidden)]
-        cause: Option<Cause>,
+        cause: Option<Box<dyn std::error::Error + Send + Sync>>,
     },
 }
 
@@ -84,12 +82,6 @@ pub enum ErrorKind {
     Other,
 }
 
-/// The underlying error of an [`Error`].
-// `Error` is unwind safe, and a boxed error is not. Nothing changes a cause, so a panic cannot leave it half changed.
-#[doc(hidden)]
-#[derive(Debug)]
-pub struct Cause(AssertUnwindSafe<Box<dyn std::error::Error + Send + Sync>>);
-
 impl Error {
     pub(crate) fn said(exit: Exit, message: impl Into<String>) -> Self {
         Self::Other { exit, message: message.into(), more: Vec::new(), kind: ErrorKind::Other, cause: None }
@@ -110,7 +102,7 @@ impl Error {
 
     fn caused_by(mut self, error: impl std::error::Error + Send + Sync + 'static) -> Self {
         if let Self::Other { cause, .. } = &mut self {
-            *cause = Some(Cause(AssertUnwindSafe(Box::new(error))));
+            *cause = Some(Box::new(error));
         }
         self
     }
@@ -175,7 +167,7 @@ impl std::fmt::Debug for Error {
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
-            Self::Other { cause: Some(Cause(AssertUnwindSafe(error))), .. } => Some(error.as_ref()),
+            Self::Other { cause: Some(error), .. } => Some(error.as_ref()),
             _ => None,
         }
     }

@@ -58,10 +58,15 @@ pub(crate) fn source(path: &Path) -> Result<Source, Error> {
     let (name, bytes) = bytes(path, u64::MAX)?;
     let Decoded { text, invalid } = decode(&bytes);
     if let Some(at) = invalid {
-        let line = 1 + text[..at].matches('\n').count();
+        let line = line_at(&text, at);
         let remedy = "save the file as UTF-8, or convert it with `iconv -f ENCODING -t UTF-8`";
         return Err(Error::said(Exit::Io, format!("{name}:{line}: this is not UTF-8")).and(remedy));
     }
     let line_end = if text.contains('\n') { "\r\n" } else { "\r" };
     Ok(Source { name, text: text.replace(line_end, "\n") })
+}
+
+/// Returns the number of the line that has a byte offset.
+pub(crate) fn line_at(text: &str, offset: usize) -> usize {
+    1 + text[..offset].matches('\n').count()
 }

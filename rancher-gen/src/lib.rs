@@ -23,9 +23,9 @@
 //!     assert!(compose.contents.contains("nginx:1.29.1"));
 //!
 //!     // Without `force`, files that the user edited are never overwritten.
-//!     // `scope` selects the files of earlier runs that may be removed if they are no longer rendered.
+//!     // The last argument of `check` selects the files of earlier runs that count if they are no longer rendered.
 //!     let folder = tempfile::tempdir()?;
-//!     tree::write(&rendered.tree, folder.path(), &Options { force: false, scope: &|_, _| true })?;
+//!     tree::write(&rendered.tree, folder.path(), &Options::default())?;
 //!     assert!(tree::check(&rendered.tree, folder.path(), &|_, _| true)?.is_empty());
 //!     Ok(())
 //! }
@@ -34,9 +34,7 @@
 //! [`output::render_report`] takes the result of a validation, and also renders the map and the findings, as the command does.
 //! Give each environment a folder of its own: [`tree::write()`] does not tell them apart.
 //!
-//! For a topology file, start with [`rancher_topology::Topology::from_yaml`] or a [`rancher_topology::Validator`]. If a service
-//! takes a configuration file from a `source`, pass [`sources`](rancher_topology::Validator::sources) to the validator, or
-//! call [`rancher_topology::Topology::read_sources`] before rendering.
+//! For a topology file on disk, start with [`Project`].
 //!
 //! # What most programs need
 //!
@@ -63,22 +61,20 @@
 //! | --- | --- |
 //! | Write a topology file for existing Compose projects | [`import::import`] |
 //! | Parse the output of `iptables-save`, `docker inspect` or `terraform show -json` | [`read`] |
+//! | Quote a value for a file of your own | [`quote`] |
 //! | Write the page of a lint | [`explain::markdown`] |
 //! | Handle a particular error, or find its exit code | [`error::ErrorKind`], [`exit::Exit`] |
 //!
 //! # Features
 //!
-//! The default feature `cli` builds the command, with its argument parser, HTTP server and signal handling. Without it
-//! the library lacks only `run_command_line`, so depend on this crate with `default-features = false`.
+//! Without default features, the crate only renders.
 //!
-//! # Stability
-//!
-//! These items are **not stable**. They are public only for the tests of this crate, so do not depend on them.
-//!
-//! - The functions in [`quote`], and the lists of lints in [`explain`].
-//! - The submodules of [`output`], and the names and variables of the built-in templates.
-//!
-//! What an output of your own needs is stable: [`output::Output`], [`output::Context`] and [`output::Rendering`].
+//! | Feature | Adds |
+//! | --- | --- |
+//! | `deploy` | [`deploy`] |
+//! | `import` | [`import`] |
+//! | `read` | [`read`], and the feature `audit` of [`rancher_topology`] |
+//! | `cli` (default) | all of these, and [`run_command_line`] |
 
 // The build with the command line still finds the code that nothing uses.
 #![cfg_attr(
@@ -90,26 +86,38 @@ mod answers;
 mod causes;
 #[cfg(feature = "cli")]
 mod cli;
+#[cfg(feature = "deploy")]
 pub mod deploy;
+#[cfg(any(feature = "deploy", feature = "import"))]
 mod environment;
 pub mod error;
 pub mod exit;
 pub mod explain;
+#[cfg(feature = "deploy")]
 mod find;
+#[cfg(feature = "import")]
 pub mod import;
 mod input;
 pub mod output;
 mod parallel;
+mod project;
 pub mod quote;
+#[cfg(feature = "read")]
 pub mod read;
+#[cfg(any(feature = "deploy", feature = "import"))]
 mod remote;
 pub mod report;
+#[cfg(feature = "deploy")]
 mod rollout;
+#[cfg(feature = "cli")]
 mod show;
+#[cfg(feature = "deploy")]
 mod table;
 pub mod template;
 mod text;
 pub mod tree;
+
+pub use project::Project;
 
 /// The model, in the version that this crate renders.
 pub use rancher_topology;

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rancher_topology::Topology;
+use rancher_topology::change::earlier_nodes;
 use rancher_topology::document::Deploy;
-use rancher_topology::rollout::{ChangedFiles, earlier_nodes};
+use rancher_topology::rollout::ChangedFiles;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
 

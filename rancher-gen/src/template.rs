@@ -369,10 +369,6 @@ fn printed<'v>(state: &State<'_, '_>, value: &'v Value) -> Result<Cow<'v, str>, 
         if value.is_safe() {
             return Ok(text.into());
         }
-        // `Format` is released and exhaustive, so it cannot have a variant for these.
-        if [".html.j2", ".svg.j2"].iter().any(|ending| state.name().ends_with(ending)) {
-            return Ok(quote::markup(text).into());
-        }
         let format =
             Format::of(state.name()).ok_or_else(|| wrong("the template has an unknown file extension"))?;
         return format.quote(text).map(Cow::Owned).map_err(unquotable);

@@ -1,4 +1,6 @@
-//! The parts of this crate that `rancher-gen import` needs to convert the files of other tools. **Not stable.**
+//! Helpers for a program that converts the files of other tools into a topology file, as `rancher-gen import` does.
+//!
+//! [`parse`] reads any YAML with its locations. The other functions judge a value as `validate` will.
 
 pub use crate::document::conversion::{
     Client, HEALTH_KEYS, HEALTH_TIMEOUT, LIMIT_KEYS, health_command, usual_port,
@@ -7,10 +9,10 @@ pub use crate::document::kamal::is_kamal_file;
 pub use crate::document::source::{Kind, Node, NodeId, Tree, parse};
 pub use crate::document::templates::first_erb;
 pub use crate::document::words::is_yaml_keyword;
+use crate::resolve::secret;
 use crate::scalar::Ports;
 use crate::scalar::interpolation::reference;
 use crate::topology::references::is_reserved;
-use crate::topology::secret;
 
 /// The name of the load balancer for the `domain` of services.
 pub const SITES: &str = crate::document::LoadBalancer::SITES;

@@ -63,11 +63,26 @@
 //! | Has the running cluster drifted? | [`audit`] |
 //! | What do a host's iptables rules allow? | [`netfilter::Filter`], with the sets of [`packet`] |
 //!
-//! # Stability
+//! The feature `audit`, which is on by default, has the last two.
 //!
-//! The modules [`probe`], [`rancher`] and [`rollout`] are **not stable**. They are public only because `rancher-gen`
-//! needs them, so do not depend on them.
+//! # For outputs and deployment tools
+//!
+//! | Question | Start with |
+//! | --- | --- |
+//! | In which order are the nodes updated, and what does that interrupt? | [`rollout`] |
+//! | Where does a known server keep its data, and how does it change its members? | [`product`] |
+//! | Which connections should a node test? | [`probe`] |
+//! | What is particular to Rancher 1.x? | [`rancher`] |
+//! | How do the files of other tools become a topology file? | [`foreign`] |
+//! | How are values and lists printed? | [`shown`], [`wording`] |
 
+// The build with all features still finds the code that nothing uses.
+#![cfg_attr(
+    not(feature = "audit"),
+    allow(dead_code, unused_imports, reason = "only that feature uses some items")
+)]
+
+#[cfg(feature = "audit")]
 pub mod audit;
 pub mod builder;
 pub mod change;
@@ -77,28 +92,28 @@ pub mod document;
 pub mod failure;
 pub mod fix;
 pub mod flow;
-#[doc(hidden)]
 pub mod foreign;
 pub mod lint;
 mod loader;
 mod names;
+#[cfg(feature = "audit")]
 pub mod netfilter;
+#[cfg(feature = "audit")]
 pub mod packet;
 pub mod policy;
 pub mod prelude;
 pub mod probe;
-mod product;
+pub mod product;
 mod provider;
 pub mod rancher;
 pub mod reach;
+mod resolve;
 pub mod rollout;
 pub mod scalar;
-#[doc(hidden)]
 pub mod shown;
 pub mod tighten;
 pub mod topology;
 pub mod validate;
-#[doc(hidden)]
 pub mod wording;
 
 pub use builder::Builder;
@@ -169,7 +184,7 @@ fn resolved_without(text: &str, environment: Option<&str>, omitted: &[diagnostic
     let mut refused = read.diagnostics;
     let mut accepted = Vec::new();
     let mut document = read.document;
-    let resolution = document.as_ref().map(|document| topology::resolve(document, &read.lost));
+    let resolution = document.as_ref().map(|document| resolve::resolve(document, &read.lost));
     let topology = resolution.and_then(|resolution| {
         if !read.lost.values {
             obstacles.clone_from(&resolution.refused);

@@ -1,4 +1,4 @@
-//! Words in messages and in the texts of a topology. The module is public only for `rancher-gen`, and is not stable.
+//! Joins names as the built-in findings do, for the messages of your own lints and outputs.
 
 use std::borrow::Borrow;
 

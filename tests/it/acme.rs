@@ -3,7 +3,8 @@
 use rancher_gen::deploy::{Options, Version, plan};
 
 use crate::support::cli::{assert_says, rancher_gen_fed};
-use crate::support::examples::{file, top, topology, without_docs};
+use crate::support::edit::Edit as _;
+use crate::support::examples::{file, top, without_docs};
 
 const SITE: &str = "
 name: shop
@@ -24,14 +25,14 @@ fn mistakes_have_a_remedy_and_defaults_are_shown() {
         ("[]", "acme: https://ca.lan/dir", "has no effect"),
         ("shop.example.com", "load-balancers: {sites: {acme: x}}", "at the top of the file"),
     ] {
-        let ran = rancher_gen_fed(&top(), &["show", "-"], &(SITE.replace("shop.example.com", domain) + more));
+        let ran = rancher_gen_fed(&top(), &["show", "-"], &(SITE.edited("shop.example.com", domain) + more));
         assert_says(&(ran.out + &ran.err), expected);
     }
 }
 
 #[test]
 fn a_wildcard_from_a_secret_is_not_ordered_and_the_proxies_take_turns() {
-    let text = SITE.replace("shop.example.com", "['*.example.com', example.com]")
+    let text = SITE.edited("shop.example.com", "['*.example.com', example.com]")
         + "load-balancers: {sites: {listeners: {listen: 443/https, certificate-secret: WILD}}}";
     let tree = without_docs(&text).tree;
     for (path, expected) in [
@@ -45,7 +46,7 @@ fn a_wildcard_from_a_secret_is_not_ordered_and_the_proxies_take_turns() {
     ] {
         assert!(file(&tree, &format!("nodes/{path}")).contains(expected), "{path}");
     }
-    assert_says(&rancher_topology::rollout::needs_deploy(&topology(&text)).unwrap(), "account key");
+    assert_says(file(&tree, "ansible/inventory.yaml"), "account key");
 }
 
 #[test]
@@ -63,7 +64,7 @@ const BY_DNS: &str =
     "acme: {dns: {provider: desec, environment: {DESEC_TOKEN: {secret: DNS_TOKEN}, DESEC_TTL: 3600}}}\n";
 
 fn with_wildcard() -> String {
-    SITE.replace("shop.example.com", "['*.example.com', example.com]") + BY_DNS
+    SITE.edited("shop.example.com", "['*.example.com', example.com]") + BY_DNS
 }
 
 #[test]
@@ -124,8 +125,8 @@ fn a_dns_provider_orders_wildcards_and_its_login_stays_a_reference() {
 #[test]
 fn a_private_load_balancer_needs_no_port_80_with_a_dns_provider() {
     let text = SITE
-        .replace("domain: shop.example.com", "publish: '3000:3000'")
-        .replace("'app:22'", "['app:22', front]")
+        .edited("domain: shop.example.com", "publish: '3000:3000'")
+        .edited("'app:22'", "['app:22', front]")
         + "load-balancers: {front: {kind: haproxy, placement: app, targets: app, scheme: internal, \
            listeners: {listen: 8443/https, forward: 3000/http, domain: wiki.example.com}}}\n";
     let ran = rancher_gen_fed(&top(), &["validate", "-"], &text);

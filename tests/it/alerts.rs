@@ -5,6 +5,7 @@ use rancher_gen::read::systemctl;
 use rancher_topology::audit::units;
 
 use crate::support::cli::{assert_says, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, top, topology, web_aws, without_docs};
 
 const ALERTS: &str = "\nalerts: {webhook: {secret: HOOK}}\n";
@@ -87,11 +88,11 @@ fn a_load_balancer_is_named_once() {
 #[test]
 fn a_site_is_named_by_its_domains() {
     let sites = with("")
-        .replace(
+        .edited(
             "placement: app-4}",
             "placement: app-4, domain: [mail.example.com, post.example.com], listen: 80}",
         )
-        .replace("publish: '8080:80'", "domain: shop.example.com, listen: 80");
+        .edited("publish: '8080:80'", "domain: shop.example.com, listen: 80");
     assert_says(
         file(&without_docs(&sites).tree, "nodes/db-1/alerts/node.conf"),
         "SERVICE_MEANS[mail]='This stops mail, mail.example.com and post.example.com.'",
@@ -111,7 +112,7 @@ fn the_rules_allow_the_connections_of_the_reporters_and_no_others() {
         let ran = rancher_gen_fed(&top(), &["reach", "-", from, to, "--port", port], &text);
         assert_eq!(ran.code, Some(code), "{ran:?}");
     }
-    let stated = text.replace("count: 4", "count: 4, groups: own")
+    let stated = text.edited("count: 4", "count: 4, groups: own")
         + "\nsecurity-groups: {own: {inbound: [{port: 22/tcp, from: 10.0.9.0/24}]}}";
     assert_says(&says("validate -", &stated), "port: 9909/tcp");
 }

@@ -3,9 +3,11 @@
 use std::fs;
 
 use rancher_gen::deploy::{Options, Version, plan};
-use rancher_topology::rollout::needs_deploy;
+use rancher_gen::output::Selection;
+use rancher_gen::template::Templates;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::topology;
 use crate::support::fixtures::containers::{app, findings, with};
 
@@ -34,7 +36,7 @@ fn assets_are_no_data_and_a_single_instance_still_starts_first() {
 nodes: {n: {os: debian-13, engine: docker-29, hosts: {n-1: 203.0.113.17}}}
 endpoints: {admins: {addresses: 198.51.100.0/24, traffic-to: 'n:22'}}
 services: {web: {image: 'a:1', domain: example.com, listen: 3000, health: /up, assets: /app/assets/}}";
-    assert_eq!(findings(site), findings(&site.replace(", assets: /app/assets/", "")));
+    assert_eq!(findings(site), findings(&site.edited(", assets: /app/assets/", "")));
     assert!(topology(site).services[0].starts_first());
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("a.yaml"), site).unwrap();
@@ -42,7 +44,7 @@ services: {web: {image: 'a:1', domain: example.com, listen: 3000, health: /up, a
 
     let on = |node| {
         Version::load(
-            &app("29", "image: 'a:1', assets: /a").replace("placement: n-1", &format!("placement: {node}")),
+            &app("29", "image: 'a:1', assets: /a").edited("placement: n-1", &format!("placement: {node}")),
             None,
             None,
         )
@@ -66,6 +68,13 @@ fn all_replicas_get_the_new_assets_first_even_if_they_have_the_image() {
         let tasks = plan(&version("a:1", keys), &new, &Options::default()).tasks;
         let tasks: Vec<_> = tasks.iter().map(|task| format!("{} {}", task.step, task.action)).collect();
         assert_eq!(tasks.join(", "), steps);
-        assert_eq!(needs_deploy(new.topology()).is_some(), !keys.is_empty());
+        let notes = rancher_gen::output::render(
+            new.topology(),
+            &Templates::embedded(),
+            &Selection::only(["ansible"]),
+        )
+        .unwrap()
+        .notes;
+        assert_eq!(notes.iter().any(|note| note.contains("will refuse to run")), !keys.is_empty());
     }
 }

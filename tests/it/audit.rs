@@ -7,6 +7,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use crate::support::cli::{Ran, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::audit::{ADDRESSES, DOCKER, audit, change, containers, folder, put};
 
 #[test]
@@ -84,7 +85,7 @@ fn dynamic_addresses(folder: &Path) {
     let global = "    inet6 2001:db8:22::210/64 scope global dynamic mngtmpaddr\n    \
                   inet6 2001:db8:22::5/128 scope global dynamic\n3: docker0";
     let text =
-        ADDRESSES.replace("scope global eth0", "scope global dynamic eth0").replace("3: docker0", global);
+        ADDRESSES.edited("scope global eth0", "scope global dynamic eth0").edited("3: docker0", global);
     put(folder, "dynamic.txt", &text);
 }
 
@@ -260,7 +261,7 @@ fn ipsets_are_used_if_provided() {
 #[test]
 fn a_host_with_another_interface_is_not_protected() {
     let folder = folder();
-    put(folder.path(), "addresses.txt", &ADDRESSES.replace("eth0", "ens5"));
+    put(folder.path(), "addresses.txt", &ADDRESSES.edited("eth0", "ens5"));
     let ran = audit(folder.path(), &[]);
     assert_eq!(ran.code, Some(1));
     assert!(ran.out.contains("interface eth0 is not on the host"), "{}", ran.out);
@@ -451,7 +452,7 @@ fn docker_ps_leaves_a_shared_network_uncertain() {
         "{}",
         ran.out
     );
-    let changed = listed.replace("\"Networks\":\"\"", "\"Networks\":\"host\"")
+    let changed = listed.edited("\"Networks\":\"\"", "\"Networks\":\"host\"")
         + "{\"Names\":\"debug\",\"Image\":\"busybox\",\"State\":\"running\",\"Ports\":\"0.0.0.0:2375->2375/tcp\",\"Networks\":\"bridge\"}\n";
     let ran = audit_containers(folder.path(), &changed);
     assert_eq!(ran.code, Some(1), "{}", ran.err);

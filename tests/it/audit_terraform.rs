@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::fixtures::audit_terraform::{Audited, EVERY_KIND, assert_no_drift};
 use crate::support::terraform_state::recorded_state;
@@ -456,7 +457,7 @@ fn renamed_resources_are_matched_by_address() {
 fn explicit_values_are_not_reported_as_defaults() {
     let mut state = recorded_state("every-kind");
     let audited = Audited::of(
-        &EVERY_KIND.replace("public-address: false}", "public-address: false, instance-type: m5.large}"),
+        &EVERY_KIND.edited("public-address: false}", "public-address: false, instance-type: m5.large}"),
     );
     for name in ["aws_instance.web[\"web-1\"]", "aws_instance.lone[\"lone\"]"] {
         at(&mut state, name)["instance_type"] = json!("t3.nano");

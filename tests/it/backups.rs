@@ -3,6 +3,7 @@
 use rancher_topology::scalar::Schedule;
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::topology;
 
 const NODES: &str = "name: shop
@@ -26,7 +27,7 @@ fn a_backup_that_could_not_be_restored_is_refused() {
         ),
         (file("/b", DB), "no service has `backup`"),
         (file("/b", &format!("{DB}, {running}")), "open files can be damaged"),
-        (file("/b", &format!("{}, {dump}", DB.replace("n-1", "n"))), "several instances"),
+        (file("/b", &format!("{}, {dump}", DB.edited("n-1", "n"))), "several instances"),
         (file("/b", &format!("image: 'postgres:17.6', placement: n-1, {dump}")), "is on no volume"),
         (file("/b", &format!("image: 'a:1', placement: n-1, volumes: '/a:/a', {dump}")), "needs `copy`"),
         (
@@ -55,7 +56,7 @@ fn a_pattern_or_a_region_that_cannot_work_is_refused() {
     let excluding =
         |pattern: &str| format!("{DB}, backup: {{schedule: '@daily', copy: stopped, exclude: '{pattern}'}}");
     for (text, message) in [
-        (file("/b", &excluding("*.part").replace("copy: stopped, ", "")), "a dump has no files"),
+        (file("/b", &excluding("*.part").edited("copy: stopped, ", "")), "a dump has no files"),
         (file("/b", &excluding("/**")), "all files"),
         (file("/b", &excluding("!kept")), "a leading `!`"),
         (file("/b', region: 'fr-par", &excluding("*.part")), "only a bucket has a region"),

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered, topology};
 use crate::support::fixtures::containers::{TWO_PROJECTS, findings, with};
 
@@ -63,7 +64,7 @@ fn reach_explains_what_separates_two_services() {
 
 #[test]
 fn the_firewall_covers_the_bridges_but_never_the_network_of_the_nodes() {
-    let text = TWO_PROJECTS.replace("existing: true", "existing: true, cidr: 10.0.1.0/24");
+    let text = TWO_PROJECTS.edited("existing: true", "existing: true, cidr: 10.0.1.0/24");
     let tree = rendered(&text).tree;
     let rules = file(&tree, "nodes/n/iptables/rules.v4");
     assert!(

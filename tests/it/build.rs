@@ -5,6 +5,7 @@ use std::fs;
 use rancher_topology::validate::validate_in;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered, topology};
 use crate::support::fixtures::containers::{app, findings, with};
 use crate::support::fixtures::deploy::SITE;
@@ -40,10 +41,7 @@ fn mistakes_name_their_remedy() {
     ] {
         assert_says(&findings(&app("29", keys)), remedy);
     }
-    assert_says(
-        &findings(&SITE.replace("services:\n", "services:\n  own: {build: .}\n")),
-        "needs a registry",
-    );
+    assert_says(&findings(&SITE.edited("services:\n", "services:\n  own: {build: .}\n")), "needs a registry");
 }
 
 #[test]
@@ -70,7 +68,7 @@ fn secrets_caches_and_the_commit_reach_no_file_of_a_node() {
     let keys = "secrets: [NPM_TOKEN], cache-from: type=gha, cache-to: 'type=gha,mode=max', args: ['A=$-${{commit}}-${{ commit }}']";
     let text = app("29", &format!("build: {{{keys}}}"));
     assert_eq!(findings(&text), findings(&app("29", "build: .")));
-    let build = topology(&text).services[0].build.clone().unwrap();
+    let build = topology(&text).services[0].build().unwrap().clone();
     assert_eq!(build.args_at("1a")["A"], "$-1a-1a");
     assert_eq!([build.cache_from, build.cache_to].concat(), ["type=gha", "type=gha,mode=max"]);
     let plain = rendered(&app("29", "build: .")).tree;
@@ -84,11 +82,8 @@ fn on_aws_only_a_build_gets_secrets_from_a_file() {
     let folder = tempfile::tempdir().unwrap();
     let service = "own: {image: 111122223333.dkr.ecr.eu-central-1.amazonaws.com/own, build: {context: app, secrets: [NPM_TOKEN]},
     environment: {KEY: {secret: KEY}}}";
-    fs::write(
-        folder.path().join("a.yaml"),
-        SITE.replace("services:\n", &format!("services:\n  {service}\n")),
-    )
-    .unwrap();
+    fs::write(folder.path().join("a.yaml"), SITE.edited("services:\n", &format!("services:\n  {service}\n")))
+        .unwrap();
     // The option --user is the next thing to be refused, so nothing calls AWS.
     for (secrets, message) in [
         ("NPM_TOKEN=a\nKEY=b", "remove KEY from the file"),
@@ -105,8 +100,8 @@ fn on_aws_only_a_build_gets_secrets_from_a_file() {
 fn an_image_gets_its_name_and_its_way() {
     let text =
         with("29", "services: {Web: {build: .}, a: {build: a, image: 'ghcr.io/a/a'}, b: {image: shop-web}}");
-    let services = topology(&text).services;
-    let found: Vec<_> = services.iter().map(|own| (own.image.as_str(), own.is_sent_directly())).collect();
+    let services = &topology(&text).services;
+    let found: Vec<_> = services.iter().map(|own| (own.image().unwrap(), own.is_sent_directly())).collect();
     assert_eq!(found, [("shop-web", true), ("ghcr.io/a/a", false), ("shop-web", true)]);
     assert!(!findings(&text).contains("unpinned-image"));
     assert_says(file(&rendered(&text).tree, "ansible/inventory.yaml"), "only `rancher-gen deploy` builds");
@@ -115,7 +110,7 @@ fn an_image_gets_its_name_and_its_way() {
 #[test]
 fn an_environment_keeps_the_context() {
     let text = app("29", "build: app") + "environments: {test: {services: {app: {build: {target: debug}}}}}";
-    let build = validate_in(&text, Some("test"), None).topology.unwrap().services[0].build.clone().unwrap();
+    let build = validate_in(&text, Some("test"), None).topology.unwrap().services[0].build().unwrap().clone();
     assert_eq!((build.context.as_str(), build.target.as_deref()), ("app", Some("debug")));
 }
 

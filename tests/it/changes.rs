@@ -2,21 +2,23 @@
 
 use std::fs;
 
-use rancher_topology::netfilter::{Change, Hook, HostFacts, Kind};
+use rancher_topology::netfilter::{Change, Hook, HostFacts};
 use rancher_topology::packet::number;
+use rancher_topology::scalar::DifferenceKind;
 
 use crate::support::changes::{LIMIT, MAC, change, exit, forward, read};
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 
 const OTHER_MAC: &str = "-m mac --mac-source 00:0F:54:0C:11:05";
 
-const NOTHING: &[Kind] = &[];
+const NOTHING: &[DifferenceKind] = &[];
 
 #[test]
 fn an_unknown_match_has_the_same_outcome_in_both_sets() {
-    use Kind::{MayAdmit, MayRefuse};
+    use DifferenceKind::{MayAdmit, MayRefuse};
     let web = "-p tcp -m tcp --dport 80";
-    let cases: &[(String, String, &[Kind], bool)] = &[
+    let cases: &[(String, String, &[DifferenceKind], bool)] = &[
         // A rule without effect, next to an unknown match.
         (
             format!("-A FORWARD {MAC} -j ACCEPT\n-A FORWARD {LIMIT} -j ACCEPT\n"),
@@ -220,12 +222,12 @@ fn stateful_rules_are_equal_if_they_see_the_same_packets() {
         // One rule adds addresses to a list, and another checks the list.
         (&base, &swapped(3, 4), 5),
         (&base, &base.replace(list, ""), 5),
-        (&base, &base.replace(list, &list.replace("--name SSH", "--name A")), 5),
-        (&base, &base.replace(list, &list.replace("--name SSH", "--name SSH --rdest")), 5),
+        (&base, &base.replace(list, &list.edited("--name SSH", "--name A")), 5),
+        (&base, &base.replace(list, &list.edited("--name SSH", "--name SSH --rdest")), 5),
         (&base, &base.replace(list, &format!("{list}{list}")), 5),
         // Random matches are equal only if they see the same packets.
         (&nat(&format!("{half}{other}")), &nat(&format!("{half}{other}{other}")), 0),
-        (&nat(&format!("{half}{other}")), &nat(&format!("{half}{}", other.replace("0.6", "0.7"))), 5),
+        (&nat(&format!("{half}{other}")), &nat(&format!("{half}{}", other.edited("0.6", "0.7"))), 5),
         // The recorded destination depends on the translation.
         (&kept("0.5", "--rdest"), &kept("0.6", "--rdest"), 5),
         (&kept("0.5", "--rsource"), &kept("0.6", "--rsource"), 5),
@@ -361,7 +363,7 @@ fn certain_results_are_reported_as_certain() {
         ("-A OUTPUT -p tcp -m tcp --dport 444 -j ACCEPT\n", 1),
     ] {
         // A connection may be older than the rules.
-        let rule = rule.replace("-j", "-m conntrack --ctstate NEW -j");
+        let rule = rule.edited("-j", "-m conntrack --ctstate NEW -j");
         fs::write(folder.path().join("old"), redirected("")).unwrap();
         fs::write(folder.path().join("new"), redirected(&rule)).unwrap();
         let told = rancher_gen(folder.path(), &["diff", "--rules", "old", "new"]);
@@ -420,11 +422,11 @@ fn a_difference_too_large_to_list_is_reported() {
     let rules = |rule: &str| forward(&format!("{rule}-A FORWARD -j ACCEPT\n"));
     let odd = "-A FORWARD -s 0.0.0.1/0.0.0.1 -j DROP\n";
     assert_eq!(exit(&rules(""), &rules(odd)), Some(1));
-    assert_eq!(exit(&rules(""), &rules(&odd.replace("-j", &format!("{MAC} -j")))), Some(5));
+    assert_eq!(exit(&rules(""), &rules(&odd.edited("-j", &format!("{MAC} -j")))), Some(5));
     let facts = HostFacts::default();
     let (old, new) = (read(&rules("")), read(&rules(odd)));
     let mut change = Change::of((&old, &facts), (&new, &facts), Hook::Forward);
-    let (found, whole) = change.differences(Kind::Refuses);
+    let (found, whole) = change.differences(DifferenceKind::Refuses);
     let [one] = found.as_slice() else { panic!("{found:?}") };
     assert!(!whole && number(one.example.source) % 2 == 1, "{one:?}");
     let sent = |to: &str| {
@@ -498,5 +500,5 @@ fn a_diff_with_many_unknown_matches_terminates() {
     };
     let text = many(&crossing);
     assert_eq!(exit(&text, &text), Some(0));
-    assert_eq!(exit(&text, &text.replace("-A FORWARD -s 10.0.0.1 ", "-A FORWARD -s 10.0.0.2 ")), Some(5));
+    assert_eq!(exit(&text, &text.edited("-A FORWARD -s 10.0.0.1 ", "-A FORWARD -s 10.0.0.2 ")), Some(5));
 }

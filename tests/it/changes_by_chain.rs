@@ -4,6 +4,7 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 
 /// Builds a dump with all built-in chains of the given tables. The filter table's FORWARD policy is DROP.
 fn tables(all: &[(&str, &str)]) -> String {
@@ -48,8 +49,8 @@ fn packets_change_between_chains() {
     let masked = ("nat", "-A POSTROUTING -s 10.0.0.0/8 -o eth0 -j MASQUERADE\n");
     let both = [inside, masked];
     let answers = "-A FORWARD -i eth0 -d 10.0.0.0/8 -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n";
-    let twice = format!("{answers}{}", answers.replace("10.0.0.0/8", "10.1.0.0/16"));
-    let anybody = answers.replace("-d 10.0.0.0/8 ", "");
+    let twice = format!("{answers}{}", answers.edited("10.0.0.0/8", "10.1.0.0/16"));
+    let anybody = answers.edited("-d 10.0.0.0/8 ", "");
     let limit = "-A FORWARD -m limit --limit 1/sec -j ACCEPT\n";
     let [limit_first, limit_last] = [format!("{limit}{answers}"), format!("{answers}{limit}")];
     // Replies to a source-translated client have the host's address before `nat`, and the client's address after it.
@@ -142,7 +143,7 @@ fn rare_packets_are_compared_too() {
     let asks = "-A INPUT -m set --match-set x src --packets-gt 5 -j DROP\n";
     let counted = |all: [&str; 2]| format!("{asks}{}", all.concat());
     assert_diff(&beside(&[], "filter", &counted([few, counts]), &counted([counts, few])), 5, "packets-gt");
-    let uncounted = counts.replace("src", "src ! --update-counters");
+    let uncounted = counts.edited("src", "src ! --update-counters");
     assert_diff(
         &beside(&[], "filter", &counted([counts, ""]), &counted([&uncounted, ""])),
         5,
@@ -242,7 +243,7 @@ fn callers_share_the_counter_of_a_rule() {
         assert_diff(&(old, new), if rules.contains("FORWARD") { 1 } else { 5 }, "");
     }
     let asked = format!("{counted}-A OUTPUT -p udp -j X\n");
-    let spared = asked.replace("-A OUTPUT -p udp", "-A OUTPUT -s 192.0.2.1/32 -j ACCEPT\n-A OUTPUT -p udp");
+    let spared = asked.edited("-A OUTPUT -p udp", "-A OUTPUT -s 192.0.2.1/32 -j ACCEPT\n-A OUTPUT -p udp");
     assert_diff(&beside(&[], "filter", &asked, &spared), 5, "chain INPUT");
     assert_diff(&beside(&[], "filter", &asked, &format!("{asked}-A OUTPUT -j ACCEPT\n")), 0, "");
 }

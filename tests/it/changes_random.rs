@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use rancher_topology::netfilter::{
-    Change, Condition, Filter, Hook, HostFacts, Kind, Known, Packet, RuleSet, Verdict,
+    Change, Condition, Filter, Hook, HostFacts, Known, Packet, RuleSet, Verdict,
 };
-use rancher_topology::packet::{Field, Intervals};
+use rancher_topology::packet::Field;
+use rancher_topology::scalar::{DifferenceKind, Intervals};
 
 use crate::support::changes::{edited, example, has, read};
 use crate::support::packets::{Family, known};
@@ -29,11 +30,11 @@ fn differences_hold_for_any_outcome_of_unknown_matches() {
         let old = read(&random.rules);
         let new = edited(&mut rng, &old, "filter");
         let mut change = Change::of((&old, &facts), (&new, &facts), Hook::Forward);
-        let differences = Kind::ALL.map(|kind| (kind, change.differences(kind)));
+        let differences = DifferenceKind::ALL.map(|kind| (kind, change.differences(kind)));
         let untold = change.may_differ_unseen() || differences.iter().any(|(_, (_, whole))| !whole);
         // Each example packet is paired with its kind of difference.
         let packets = rule_sets::packets(&mut rng, Family::V4, 20);
-        let mut packets: Vec<(Packet, Option<Kind>)> =
+        let mut packets: Vec<(Packet, Option<DifferenceKind>)> =
             packets.iter().map(|packet| (known(packet), None)).collect();
         for (kind, (found, _)) in &differences {
             packets.extend(
@@ -48,8 +49,9 @@ fn differences_hold_for_any_outcome_of_unknown_matches() {
             let mut is = Filter::new(&new, &facts, Hook::Forward, &space);
             for (packet, example_of) in &packets {
                 let answers = (was.verdict(packet), is.verdict(packet));
-                let told = |kind: Kind| {
-                    let (_, (found, _)) = &differences[Kind::ALL.iter().position(|one| *one == kind)?];
+                let told = |kind: DifferenceKind| {
+                    let (_, (found, _)) =
+                        &differences[DifferenceKind::ALL.iter().position(|one| *one == kind)?];
                     if *example_of == Some(kind) {
                         return Some(true);
                     }
@@ -58,9 +60,16 @@ fn differences_hold_for_any_outcome_of_unknown_matches() {
                 };
                 let may_be = |kind| untold || told(kind) != Some(false);
                 let right = match answers {
-                    (Verdict::Refused, Verdict::Admitted) => may_be(Kind::Admits) || may_be(Kind::MayAdmit),
-                    (Verdict::Admitted, Verdict::Refused) => may_be(Kind::Refuses) || may_be(Kind::MayRefuse),
-                    _ => told(Kind::Admits) != Some(true) && told(Kind::Refuses) != Some(true),
+                    (Verdict::Refused, Verdict::Admitted) => {
+                        may_be(DifferenceKind::Admits) || may_be(DifferenceKind::MayAdmit)
+                    }
+                    (Verdict::Admitted, Verdict::Refused) => {
+                        may_be(DifferenceKind::Refuses) || may_be(DifferenceKind::MayRefuse)
+                    }
+                    _ => {
+                        told(DifferenceKind::Admits) != Some(true)
+                            && told(DifferenceKind::Refuses) != Some(true)
+                    }
                 };
                 assert!(right, "{seed} {answers:?} {example_of:?} {packet:?}\n{}", random.rules);
                 *seen.entry(answers).or_default() += 1;

@@ -4,14 +4,16 @@ use std::net::IpAddr;
 
 use rancher_gen::read::ip_address;
 use rancher_topology::netfilter::{
-    Change, Filter, Hook, HostFacts, Kind, Known, Packet, RuleSet, SentTo, Target, Trace, Tracer,
-    TranslatedTo, Translation, Verdict,
+    Change, Filter, Hook, HostFacts, Known, Packet, RuleSet, SentTo, Target, Trace, Tracer, TranslatedTo,
+    Translation, Verdict,
 };
 use rancher_topology::packet;
-use rancher_topology::packet::{Field, Intervals};
+use rancher_topology::packet::Field;
+use rancher_topology::scalar::{DifferenceKind, Intervals};
 
 use crate::support::cases::cases;
 use crate::support::changes::{LIMIT, MAC, change, edited, example, forward, has, read};
+use crate::support::edit::Edit as _;
 use crate::support::packets::{Family, known};
 use crate::support::rule_sets;
 
@@ -30,7 +32,11 @@ fn unknown_matches_depend_on_the_translated_destination() {
     let by_card = &format!("-A FORWARD {MAC} -j ACCEPT\n");
     for rules in [good, limited] {
         // A counter differs if its rule sees different packets.
-        let told = if rules == good { vec![Kind::MayAdmit, Kind::MayRefuse] } else { Vec::new() };
+        let told = if rules == good {
+            vec![DifferenceKind::MayAdmit, DifferenceKind::MayRefuse]
+        } else {
+            Vec::new()
+        };
         let (kinds, unseen) = change(&text(&five, rules), &text(&six, rules));
         assert_eq!((kinds, unseen), (told, rules == limited), "{rules}");
         let with_more = rules.to_owned() + spare;
@@ -43,7 +49,7 @@ fn unknown_matches_depend_on_the_translated_destination() {
     );
     let all = "-A FORWARD -j ACCEPT\n";
     let (kinds, unseen) = change(&(before.clone() + &forward(all)), &(before + &forward(good)));
-    assert_eq!((kinds, unseen), (vec![Kind::MayRefuse], false));
+    assert_eq!((kinds, unseen), (vec![DifferenceKind::MayRefuse], false));
 }
 
 /// Translations are compared by effect, not by rule text.
@@ -63,7 +69,7 @@ fn changed_destinations_are_reported() {
     };
     let five =
         "-A PREROUTING -d 192.0.2.1/32 -p tcp -m tcp --dport 80 -j DNAT --to-destination 10.0.0.5:8080\n";
-    let six = &five.replace("10.0.0.5", "10.0.0.6");
+    let six = &five.edited("10.0.0.5", "10.0.0.6");
     let masked = "-A POSTROUTING -s 10.0.0.0/8 -j SNAT --to-source 192.0.2.1\n";
     // No difference: a shadowed rule, a rule for blocked packets, and a translation to the original destination.
     let spare = format!(
@@ -73,7 +79,7 @@ fn changed_destinations_are_reported() {
     assert_eq!(sent(five, &spare), (Vec::new(), true));
     assert_eq!(sent(&format!("{five}{masked}"), &format!("{masked}{five}")), (Vec::new(), true));
     assert!(!sent(five, &format!("{five}{masked}")).1);
-    assert!(!sent(&format!("{five}{masked}"), &format!("{five}{}", masked.replace("2.1", "2.2"))).1);
+    assert!(!sent(&format!("{five}{masked}"), &format!("{five}{}", masked.edited("2.1", "2.2"))).1);
     let (found, _) = sent(five, six);
     let [one] = found.as_slice() else { panic!("{found:?}") };
     assert!(one.certain && one.example.destination == IpAddr::from([192, 0, 2, 1]));
@@ -88,7 +94,7 @@ fn changed_destinations_are_reported() {
     assert_eq!(one.places, [(to(5), to(6))]);
     let (found, _) = sent("", five);
     assert_eq!(found[0].places, [(SentTo::Anyway, to(5))]);
-    let (found, _) = sent(five, &format!("{}{five}", six.replace("-j", &format!("{LIMIT} -j"))));
+    let (found, _) = sent(five, &format!("{}{five}", six.edited("-j", &format!("{LIMIT} -j"))));
     assert!(!found[0].certain && found[0].places == [(to(5), to(6))], "{found:?}");
 }
 

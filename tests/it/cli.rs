@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::support::cli::{Ran, rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 use crate::support::fixtures::cli::folder;
 use crate::support::tree::on_disk;
@@ -42,7 +43,7 @@ fn check_and_diff_report_differences_and_write_nothing() {
 
     let edited = folder.path().join("out/nodes/mgmt-host-2/compose.yaml");
     let text = fs::read_to_string(&edited).unwrap();
-    fs::write(&edited, text.replace("privileged: true", "privileged: false")).unwrap();
+    fs::write(&edited, text.edited("privileged: true", "privileged: false")).unwrap();
     let differs = render(folder.path(), &["--check"]);
     assert_eq!((differs.code, differs.out.as_str()), (Some(1), "changed  nodes/mgmt-host-2/compose.yaml\n"));
     let diff = render(folder.path(), &["--diff"]);
@@ -58,7 +59,7 @@ fn an_edited_file_is_overwritten_only_with_force() {
     let file = folder.path().join("out/nodes/mgmt-host-1/compose.yaml");
     let rendered = fs::read_to_string(&file).unwrap();
     fs::write(&file, "mine\n").unwrap();
-    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.replace("purpose: ssh", "purpose: shell"))
+    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("purpose: ssh", "purpose: shell"))
         .unwrap();
     let kept = render(folder.path(), &[]);
     assert_eq!(kept.code, Some(4));
@@ -97,7 +98,7 @@ fn a_partial_render_keeps_the_other_files() {
 fn the_files_of_a_removed_node_are_deleted() {
     let folder = folder();
     render(folder.path(), &[]);
-    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.replace("count: 3 ", "count: 1 ")).unwrap();
+    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("count: 3 ", "count: 1 ")).unwrap();
     assert_eq!(render(folder.path(), &[]).code, Some(0));
     let files = on_disk(&folder.path().join("out"));
     assert!(!files.keys().any(|path| path.contains("mgmt-host-2")), "{files:?}");
@@ -122,7 +123,7 @@ fn invalid_arguments_exit_2_with_a_suggestion() {
 #[test]
 fn an_invalid_topology_exits_3_and_writes_nothing() {
     let folder = folder();
-    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.replace("count: 3 ", "cuont: 3 ")).unwrap();
+    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("count: 3 ", "cuont: 3 ")).unwrap();
     let bad = render(folder.path(), &[]);
     assert_eq!(bad.code, Some(3));
     let expected = "\
@@ -213,7 +214,7 @@ fn init_writes_a_clean_topology_and_never_overwrites() {
 #[test]
 fn a_closed_pipe_does_not_change_the_exit_code() {
     let folder = folder();
-    let changed = AS_WRITTEN.replace("port: 22/tcp", "port: 23/tcp");
+    let changed = AS_WRITTEN.edited("port: 22/tcp", "port: 23/tcp");
     fs::write(folder.path().join("changed.yaml"), changed).unwrap();
     let without_reader = |args: &[&str]| {
         let mut child = Command::new(env!("CARGO_BIN_EXE_rancher-gen"))
@@ -252,9 +253,9 @@ fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
     let socket = "/var/run/docker.sock:/var/run/docker.sock";
     let text = std::fs::read_to_string(&file)
         .unwrap()
-        .replace("container-firewall: enforce", "")
-        .replace("volumes: \"/srv/cache:/data\"", &format!("volumes: [/srv/cache:/data, {socket}]"))
-        .replace("    image: registry", &format!("    volumes: {socket}\n    image: registry"));
+        .edited("container-firewall: enforce", "")
+        .edited("volumes: \"/srv/cache:/data\"", &format!("volumes: [/srv/cache:/data, {socket}]"))
+        .edited("    image: registry", &format!("    volumes: {socket}\n    image: registry"));
     std::fs::write(&file, &text).unwrap();
     let summary = run(&["render", "web.yaml", "--out", "out"]).err;
     assert_eq!(summary.matches("note[").count(), 1, "{summary}");
@@ -263,7 +264,7 @@ fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
     let full = run(&["validate", "web.yaml"]);
     assert_eq!((full.out + &full.err).matches("-->").count(), 2);
 
-    std::fs::write(&file, text.replace("6379:6379", "8080:6379")).unwrap();
+    std::fs::write(&file, text.edited("6379:6379", "8080:6379")).unwrap();
     let errors = run(&["render", "web.yaml", "--out", "out"]).err;
     assert!(errors.contains("error[port-conflict]") && errors.contains("-->"), "{errors}");
 }
@@ -276,7 +277,7 @@ fn a_diff_for_many_new_nodes_has_a_short_summary() {
     run(&["init", "web.yaml"]);
     run(&["render", "web.yaml", "--out", "out"]);
     let file = folder.path().join("web.yaml");
-    std::fs::write(&file, std::fs::read_to_string(&file).unwrap().replace("count: 3", "count: 12")).unwrap();
+    std::fs::write(&file, std::fs::read_to_string(&file).unwrap().edited("count: 3", "count: 12")).unwrap();
     let diff = run(&["render", "web.yaml", "--out", "out", "--diff"]);
     for line in
         ["add     all files of 9 nodes\n", "change  nodes/*/iptables/rules.v4 of web-1, web-2, web-3\n"]

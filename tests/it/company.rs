@@ -4,6 +4,7 @@ use rancher_topology::{Severity, validate};
 use serde_json::json;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::terraform_edits::{Project, edited};
 
 const COMPANY: &str = include_str!("../data/terraform/company.yaml");
@@ -58,7 +59,7 @@ fn mistakes_are_named() {
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn edits_are_announced() {
     let project = Project::new();
-    let old = production().replace("snapshots: 0", "snapshots: 7");
+    let old = production().edited("snapshots: 0", "snapshots: 7");
     for (from, to, expected, stops) in [
         ("size: 100", "size: 200", "", false),
         ("size: 100", "size: 50", "refused data disk web-1, refused data disk web-2", true),
@@ -86,7 +87,7 @@ fn edits_are_announced() {
             "{to}"
         );
     }
-    let other = project.compare(&["plan"], &old, &old.replace("vpc-00000001", "vpc-00000002"));
+    let other = project.compare(&["plan"], &old, &old.edited("vpc-00000001", "vpc-00000002"));
     assert_says(&other, "the network's `id` changes from vpc-00000001 to vpc-00000002");
 }
 
@@ -95,7 +96,7 @@ fn the_password_of_a_cache_is_checked_and_its_changes_are_announced() {
     let client = "placement: web, traffic-to: sessions, environment: {AUTH: {secret: FIRST}},";
     let open = edited(production(), &[("placement: web,", client)])
         + "databases:\n  sessions: {engine: valkey-8.2}\n";
-    let locked = open.replace("valkey-8.2", "valkey-8.2, password: {secret: FIRST}");
+    let locked = open.edited("valkey-8.2", "valkey-8.2, password: {secret: FIRST}");
     for (from, to, expected) in [
         ("valkey-8.2", "postgres-17", "only a cache has a `password`"),
         ("valkey-8.2", "valkey-8.2, tls: false", "only with TLS"),
@@ -126,7 +127,7 @@ fn a_replaced_node_loses_only_the_data_outside_its_disk() {
     let told = Project::new().compare(
         &["plan"],
         &old,
-        &old.replace("    count: 2", "    count: 2\n    instance-type: m7g.large"),
+        &old.edited("    count: 2", "    count: 2\n    instance-type: m7g.large"),
     );
     assert_says(&told, "with their root volumes and without their data disks");
     assert_says(&told, "data loss: cache. Back");
@@ -170,7 +171,7 @@ fn quotas_count_what_is_derived() {
 #[test]
 fn render_names_a_guessed_zone_and_a_group_with_unknown_rules() {
     let project = Project::new();
-    std::fs::write(project.path().join("a.yaml"), production().replace("[shop.", "[shop.test.")).unwrap();
+    std::fs::write(project.path().join("a.yaml"), production().edited("[shop.", "[shop.test.")).unwrap();
     let ran = rancher_gen(project.path(), &["render", "a.yaml", "--out", "out"]);
     let told = ran.out + &ran.err;
     assert_says(&told, "Route 53 needs the zone test.example.com");

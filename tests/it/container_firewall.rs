@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::Project;
 
 const SHOP: &str = "name: shop
@@ -87,7 +88,7 @@ fn an_assertion_is_true_only_if_nothing_can_get_past_the_rules() {
     assert_eq!(findings(&(shop("enforce") + assertion)), [""; 0]);
     assert_eq!(findings(&(shop("report") + assertion)), [unenforced]);
     for keys in ["privileged: true", "network: host", "volumes: '/var/run/docker.sock:/docker.sock'"] {
-        let file = shop("enforce").replace("listen: [7700, 7701]", &format!("listen: [7700, 7701], {keys}"));
+        let file = shop("enforce").edited("listen: [7700, 7701]", &format!("listen: [7700, 7701], {keys}"));
         let loophole = "traffic-unenforced: `search` can open connections that the file does not declare";
         assert_eq!(findings(&(file + assertion)), [loophole, unenforced], "{keys}");
     }
@@ -95,15 +96,14 @@ fn an_assertion_is_true_only_if_nothing_can_get_past_the_rules() {
 
 #[test]
 fn what_cannot_work_or_be_enforced_is_a_finding() {
-    let with_keys = |keys: &str| {
-        shop("enforce").replace("listen: [7700, 7701]", &format!("listen: [7700, 7701], {keys}"))
-    };
+    let with_keys =
+        |keys: &str| shop("enforce").edited("listen: [7700, 7701]", &format!("listen: [7700, 7701], {keys}"));
     let cases = [
         (
-            shop("enforce").replace("addresses: 198.51.100.25", "host: smtp.example.com"),
+            shop("enforce").edited("addresses: 198.51.100.25", "host: smtp.example.com"),
             "`worker` can connect to 25/tcp of any outside address",
         ),
-        (shop("enforce").replacen("docker-29", "docker-19.03", 1), "needs Docker 20.10"),
+        (shop("enforce").edited_once("docker-29", "docker-19.03"), "needs Docker 20.10"),
         (shop("enforce") + "network: {service-network: 172.30.0.0/25}\n", "has no room for `worker`"),
         (with_keys("scale: 31"), "more than 30 containers"),
         (with_keys("volumes: '/srv/hosts:/etc/hosts:ro'"), "has its own /etc/hosts"),
@@ -124,7 +124,7 @@ fn neither_the_mode_nor_a_new_neighbour_changes_a_container() {
         let rest = compose.split_once("\n  web:\n").unwrap().1;
         rest.lines().take_while(|line| line.starts_with("   ")).collect::<Vec<_>>().join("\n")
     };
-    let grown = shop("enforce").replace("[search, db,", "[cache, search, db,")
+    let grown = shop("enforce").edited("[search, db,", "[cache, search, db,")
         + "  cache: {image: 'cache:1.0.0', placement: app, listen: 6379}\n";
     let before = definition_of_web(&shop("report"));
     assert_says(&before, ":/etc/hosts:ro");
@@ -139,7 +139,7 @@ fn a_site_starts_once_unless_a_service_calls_its_name() {
         shown["services"]["web"]["replacement"].to_string()
     };
     assert_says(&way_of_web(&shop("enforce")), "alternate");
-    let called = shop("enforce").replace("'sites:443'", "web");
+    let called = shop("enforce").edited("'sites:443'", "web");
     assert_says(&way_of_web(&called), "clients-by-name");
     // The regular container has the fixed address.
     let project = Project::new(&called).render();
@@ -149,10 +149,10 @@ fn a_site_starts_once_unless_a_service_calls_its_name() {
 
 #[test]
 fn the_plan_and_the_diff_say_what_each_step_takes() {
-    let project = Project::new(&SHOP.replace("container-firewall: MODE\n", ""));
-    let scaled = |mode: &str| shop(mode).replace("listen: [7700, 7701]", "listen: [7700, 7701], scale: 2");
+    let project = Project::new(&SHOP.edited("container-firewall: MODE\n", ""));
+    let scaled = |mode: &str| shop(mode).edited("listen: [7700, 7701]", "listen: [7700, 7701], scale: 2");
     project.write("report.yaml", &scaled("report"));
-    project.write("enforce.yaml", &scaled("enforce").replace(" mail,", ""));
+    project.write("enforce.yaml", &scaled("enforce").edited(" mail,", ""));
     let run = |command: &str| project.run(command).split_whitespace().collect::<Vec<_>>().join(" ");
 
     let adoption = run("plan t.yaml report.yaml");
@@ -176,15 +176,15 @@ fn the_plan_names_the_side_effects_of_an_edit() {
         project.run("plan t.yaml new.yaml").split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let with_job = |tag: &str| {
-        shop("enforce").replace("health: /up,", "health: /up, after: migrate,").replace("shop:1.0.0", tag)
+        shop("enforce").edited("health: /up,", "health: /up, after: migrate,").edited("shop:1.0.0", tag)
             + &format!("  migrate: {{image: '{tag}', placement: app, job: true}}\n")
     };
-    let printed = plan(&with_job("shop:1.0.0"), &with_job("shop:2.0.0").replace("[search, db,", "[db,"));
+    let printed = plan(&with_job("shop:1.0.0"), &with_job("shop:2.0.0").edited("[search, db,", "[db,"));
     assert_says(&printed, "its old container is blocked from search");
 
     // These two names start their search at the same subnet.
     let colliding = shop("enforce")
-        .replace("services:\n", "services:\n  db-admin: {image: 'admin:1.0.0', placement: app}\n");
+        .edited("services:\n", "services:\n  db-admin: {image: 'admin:1.0.0', placement: app}\n");
     assert_says(&plan(&shop("enforce"), &colliding), "search is replaced, because db-admin gets its subnet");
 }
 

@@ -5,6 +5,7 @@ use std::fs;
 use rancher_topology::scalar::{Cpus, Memory, Ulimit};
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::topology;
 use crate::support::fixtures::containers::{app, findings, with};
 
@@ -73,7 +74,7 @@ fn mistakes_name_their_remedy() {
         ("{secret: 'a b'}", "letters, digits"),
         ("'robot-${{ secret A }}'", "`user: {secret: REGISTRY_USER}`"),
     ] {
-        let found = findings(&text.replace("UID", "TOKEN").replace("user: a", &format!("user: {user}")));
+        let found = findings(&text.replace("UID", "TOKEN").edited("user: a", &format!("user: {user}")));
         assert!(found.contains(remedy), "{user}: {found}");
     }
 }
@@ -94,7 +95,7 @@ fn working_stacks_get_no_false_finding() {
     ] {
         let found = [bad, good].map(|word| {
             let text = with("29", &format!("{open}services: {{{}}}", text.replace('X', word)));
-            findings(&text.replace("count: 2", "count: 2, groups: all")).contains(lint)
+            findings(&text.edited("count: 2", "count: 2, groups: all")).contains(lint)
         });
         assert_eq!(found, [true, false], "{lint}");
     }
@@ -131,7 +132,7 @@ fn lints_know_the_options() {
   db: {image: 'db:1', placement: n-2}
   app: {image: 'a:1', placement: n-1, entrypoint: 'a --host db', extra-hosts: 'db:10.0.1.11'}";
     assert!(!findings(&with("29", named)).contains("cannot resolve"));
-    assert!(findings(&with("29", &named.replace("'db:10", "'x:10"))).contains("cannot resolve"));
+    assert!(findings(&with("29", &named.edited("'db:10", "'x:10"))).contains("cannot resolve"));
 }
 
 #[test]
@@ -139,7 +140,7 @@ fn show_diff_and_plan_know_the_options() {
     let folder = tempfile::tempdir().unwrap();
     let old = "image: 'rabbitmq:4', hostname: old, volumes: 'old:/var/lib/rabbitmq'";
     fs::write(folder.path().join("a.yaml"), app("29", old)).unwrap();
-    fs::write(folder.path().join("b.yaml"), app("29", &(old.replace("old", "new") + ", secrets: COOKIE")))
+    fs::write(folder.path().join("b.yaml"), app("29", &(old.edited("old", "new") + ", secrets: COOKIE")))
         .unwrap();
     for (command, words) in [
         (&["show", "b.yaml"][..], "/run/secrets/COOKIE"),

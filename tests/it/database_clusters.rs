@@ -7,6 +7,7 @@ use rancher_gen::template::Templates;
 use rancher_topology::validate;
 
 use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, topology};
 
 const FILE: &str = "name: shop
@@ -61,7 +62,7 @@ fn patroni_configuration(text: &str, templates: &Templates) -> String {
 fn an_awkward_setting_stays_text_in_the_configuration_of_patroni() {
     // YAML 1.1, which Patroni reads, takes U+2028 for a line break.
     let settings = r#"settings: {max_locks_per_transaction: 128, shared_preload_libraries: "a\"}, b: #\\ {{ port }}\u2028c"}"#;
-    let text = FILE.replace("placement: data,", &format!("placement: data, {settings},"));
+    let text = FILE.edited("placement: data,", &format!("placement: data, {settings},"));
     let configuration = patroni_configuration(&text, &Templates::embedded());
     let expected = r#"      parameters: {"max_locks_per_transaction":"128","shared_preload_libraries":"a\"}, b: #\\ {{ port }}\U00002028c"}"#;
     assert!(configuration.lines().any(|line| line == expected), "{configuration}");
@@ -89,7 +90,7 @@ fn simulate_knows_each_choice() {
         (&format!("{pair}, replication: synchronous"), "s1", "db 1 of 2 1 works"),
     ] {
         assert_says(
-            &ask(&FILE.replace("placement: data", keys), &format!("simulate --fail {failed}")).out,
+            &ask(&FILE.edited("placement: data", keys), &format!("simulate --fail {failed}")).out,
             answer,
         );
     }
@@ -113,7 +114,7 @@ fn no_advice_leads_a_client_past_the_proxy() {
 
 #[test]
 fn a_single_node_confirms_alone() {
-    let file = FILE.replace("placement: data", "placement: s1");
+    let file = FILE.edited("placement: data", "placement: s1");
     let findings = validate(&file).findings;
     assert!(findings.iter().all(|finding| !finding.id.starts_with("quorum")), "{findings:#?}");
     assert_says(&ask(&file, "show").out, "a single node confirms each write alone");
@@ -121,7 +122,7 @@ fn a_single_node_confirms_alone() {
 
 #[test]
 fn an_archive_needs_a_storage_that_pgbackrest_can_use() {
-    let file = FILE.replace("placement: data", "placement: data, backup: {schedule: daily, archive: true}");
+    let file = FILE.edited("placement: data", "placement: data, backup: {schedule: daily, archive: true}");
     for (storage, problem) in [
         ("to: 'sftp:shop@storage.example.com:backups'", None),
         ("to: 's3:https://s3.example.com/shop'", None),

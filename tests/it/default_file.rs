@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 
 const SHOP: &str = "name: shop
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {app-1: 10.0.0.2}}}
@@ -17,7 +18,7 @@ fn the_file_can_be_left_out() {
     assert_eq!(run("validate").code, Some(2));
 
     fs::write(folder.path().join("topology.yaml"), SHOP).unwrap();
-    fs::write(folder.path().join("other"), SHOP.replace("shop", "other")).unwrap();
+    fs::write(folder.path().join("other"), SHOP.edited("shop", "other")).unwrap();
     fs::create_dir(folder.path().join("wep")).unwrap();
     // A misspelt name shows that the command has read the file, before it connects to any node.
     for (line, code, expected) in [

@@ -3,12 +3,13 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::deploy::SITE;
 
 #[test]
 fn systems_manager_is_refused_outside_aws() {
-    let plain = SITE.replace("provider: aws", "provider: plain") + "deploy: systems-manager\n";
+    let plain = SITE.edited("provider: aws", "provider: plain") + "deploy: systems-manager\n";
     let errors = rancher_topology::load(&plain).unwrap_err();
     assert_eq!(errors[0].message, "Systems Manager needs nodes on AWS");
 }
@@ -169,7 +170,7 @@ fn the_digests_cover_the_settings_of_a_service() {
 }
 
 fn with_app(setting: &str) -> String {
-    SITE.replace(
+    SITE.edited(
         "services:",
         &format!("services:\n  app: {{image: 'example.com/a:1', placement: n-2, {setting}}}"),
     )

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::support::cli::{rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::diff::diff;
 
 const OLD: &str = "
@@ -21,7 +22,7 @@ services:
 #[test]
 fn changes_are_described_by_their_effect() {
     let new =
-        OLD.replace("22/tcp, from: 10.0.1.0/24", "22/tcp, from: 10.0.0.0/16").replace("count: 3", "count: 5");
+        OLD.edited("22/tcp, from: 10.0.1.0/24", "22/tcp, from: 10.0.0.0/16").edited("count: 3", "count: 5");
     let ran = diff(OLD, &new, &[]);
     assert_eq!(ran.code, Some(1), "{}", ran.err);
     let expected = "\
@@ -81,11 +82,11 @@ fn the_exit_code_says_whether_anything_changes() {
     let same = diff(OLD, &format!("# a comment more\n{OLD}"), &[]);
     assert_eq!((same.code, same.out.as_str()), (Some(0), "nothing changes\n"), "{}", same.err);
     // Rendered files can change even if traffic does not.
-    let image = diff(OLD, &OLD.replace("v3.5.17", "v3.5.18"), &[]);
+    let image = diff(OLD, &OLD.edited("v3.5.17", "v3.5.18"), &[]);
     assert_eq!(image.code, Some(1));
     assert!(image.out.contains("compose: 6 changed"), "{}", image.out);
     assert!(!image.out.contains("traffic"), "{}", image.out);
-    let broken = diff(OLD, &OLD.replace("count: 3", "count: three"), &[]);
+    let broken = diff(OLD, &OLD.edited("count: 3", "count: three"), &[]);
     assert_eq!(broken.code, Some(3));
     assert!(broken.err.contains("new.yaml:4:"), "{}", broken.err);
     assert_eq!(diff(OLD, OLD, &["--chain", "INPUT"]).code, Some(2));
@@ -139,31 +140,31 @@ fn data_that_a_service_no_longer_finds_or_reads_is_named() {
         let expected = json!({"service": "db", "change": change, "folder": "/srv/db", "message": message});
         assert_eq!(stored(&old, &new), [expected], "{to}");
     }
-    let moved = old.replace("placement: box-1", "placement: box-2");
+    let moved = old.edited("placement: box-1", "placement: box-2");
     let text = diff(&old, &moved, &[]).out;
     assert!(text.contains("\nstored data\n  db moves from box-1 to box-2; its data in /srv/db"), "{text}");
     let markdown = diff(&old, &moved, &["--format", "markdown"]).out;
     assert!(markdown.contains("\n### stored data\n\n- `db moves from box-1 to box-2;"), "{markdown}");
 
-    assert!(stored(&old, &old.replace("postgres:16", "postgres:16.4")).is_empty(), "the same files");
+    assert!(stored(&old, &old.edited("postgres:16", "postgres:16.4")).is_empty(), "the same files");
     // Nothing is known about this image, but it writes to a folder of its node.
     let own = with(
         "image: 'shop/db:1', placement: box-1, volumes: ['/srv/db:/data', '/srv/db.conf:/etc/db.conf:ro', '/run/x:/run/x']",
     );
-    let [moved] = &stored(&own, &own.replace("box-1", "box-2"))[..] else { panic!("one folder has data") };
+    let [moved] = &stored(&own, &own.edited("box-1", "box-2"))[..] else { panic!("one folder has data") };
     assert_eq!((&moved["folder"], &moved["change"]), (&json!("/srv/db"), &json!("other node")));
-    let [moved] = &stored(&own, &own.replace("/srv/db:", "/srv/new:"))[..] else {
+    let [moved] = &stored(&own, &own.edited("/srv/db:", "/srv/new:"))[..] else {
         panic!("one folder has data")
     };
     assert_eq!((&moved["folder"], &moved["change"]), (&json!("/srv/db"), &json!("other folder")));
 
     let web = with("image: 'nginx:1.27', placement: box-1");
-    assert!(stored(&web, &web.replace("box-1", "box-2")).is_empty(), "nothing is stored");
+    assert!(stored(&web, &web.edited("box-1", "box-2")).is_empty(), "nothing is stored");
 }
 
 #[test]
 fn recreated_containers_are_listed() {
-    let image = diff(OLD, &OLD.replace("v3.5.17", "v3.5.18"), &[]);
+    let image = diff(OLD, &OLD.edited("v3.5.17", "v3.5.18"), &[]);
     let text = "\nrecreated containers\n  etcd on box-1, box-2, box-3\n";
     assert!(image.out.contains(text), "{}", image.out);
 

@@ -8,6 +8,7 @@ use rancher_topology::topology::EditionDefault;
 use serde_json::{Value, json};
 
 use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{top, topology};
 
 const PROXIES: &str = "name: club
@@ -107,7 +108,7 @@ fn only_the_new_edition_limits_the_ciphers_of_a_proxy() {
     assert!(plan.starts_with("all services stay available"), "{plan}");
     assert_says(&plan, "intermediate-ciphers begins");
     assert_says(&plan, "reloads haproxy");
-    let without_tls = site.replace("listen: 80", "https: false, listen: 80");
+    let without_tls = site.edited("listen: 80", "https: false, listen: 80");
     let plan = run(&without_tls, "edition: 2027", "plan old.yaml new.yaml").out;
     assert!(plan.contains("proxy-chroot begins") && !plan.contains("intermediate-ciphers"), "{plan}");
 }

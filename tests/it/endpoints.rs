@@ -7,6 +7,7 @@ use rancher_topology::scalar::{AddressRange, DnsName, Traffic};
 use rancher_topology::{tighten, validate};
 
 use crate::support::cli::{Ran, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::endpoints::{DERIVED, has, on_aws};
 
@@ -17,7 +18,7 @@ const OUTBOUND: &str = "{port: 587/tcp, to: [relay, spare]}, {port: 500/udp, to:
     {port: esp, to: gateway}, {port: vrrp, to: self}";
 
 fn written(inbound: &str, outbound: &str) -> String {
-    let text = DERIVED.replace("count: 2,", "count: 2, groups: nodes,");
+    let text = DERIVED.edited("count: 2,", "count: 2, groups: nodes,");
     format!("{text}security-groups:\n  nodes:\n    inbound: [{inbound}]\n    outbound: [{outbound}]\n")
 }
 
@@ -86,7 +87,7 @@ fn tighten_keeps_and_writes_names() {
         assert!(tighten(&tight).unwrap().is_tight(), "{tight}");
     }
     // The user knows where the relays are.
-    let narrowed = written(INBOUND, &OUTBOUND.replace("[relay, spare]", "10.0.8.0/24"));
+    let narrowed = written(INBOUND, &OUTBOUND.edited("[relay, spare]", "10.0.8.0/24"));
     assert_eq!(findings(&narrowed), "");
     assert!(tighten(&narrowed).unwrap().is_tight());
 }
@@ -119,16 +120,16 @@ fn mistakes_name_their_remedy() {
     ] {
         has(&findings(&text.replace(old, new)), part);
     }
-    let private = on_aws().replace("count: 2,", "count: 2, public-address: false,");
+    let private = on_aws().edited("count: 2,", "count: 2, public-address: false,");
     has(&findings(&private), "aws-no-internet");
     assert!(!findings(&private).contains("no route from"));
-    has(&findings(&private.replace(" 192.168.7.0/24,", "")), "no route from `office` to `edge`");
+    has(&findings(&private.edited(" 192.168.7.0/24,", "")), "no route from `office` to `edge`");
 }
 
 #[test]
 fn access_to_one_pool_opens_no_pool_with_the_same_services() {
     let pool = "  back: {first-address: {a: 10.0.1.50}, os: debian-13, engine: docker-29}\nendpoints:";
-    let text = DERIVED.replace("endpoints:", pool).replace("placement: edge", "placement: [edge, back]");
+    let text = DERIVED.edited("endpoints:", pool).edited("placement: edge", "placement: [edge, back]");
     assert_eq!(ask(&text, "reach - office back --port 22").code, Some(1));
 }
 
@@ -143,7 +144,7 @@ fn reports_show_the_names() {
     has(file(&tree, "docs/topology.mmd"), "| endpoint2");
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("old.yaml"), DERIVED).unwrap();
-    let new = DERIVED.replace("115/ip", "gre").replace("example.net", "example.org");
+    let new = DERIVED.edited("115/ip", "gre").edited("example.net", "example.org");
     let out = rancher_gen_fed(folder.path(), &["diff", "old.yaml", "-"], &new).out;
     for part in ["gateway", "gre", "115/ip", "smtp.example.org"] {
         has(&out, part);

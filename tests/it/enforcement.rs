@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::Project;
 
 /// The range of `company` contains the nodes, so only outbound rules stand between `web` and `db`.
@@ -50,7 +51,7 @@ fn finding_ids(file: &str, starts: &[&str]) -> Vec<String> {
 
 #[test]
 fn reach_says_no_only_if_an_enforced_rule_blocks() {
-    let narrow = SHOP.replace("10.0.0.0/16", "10.0.9.0/24");
+    let narrow = SHOP.edited("10.0.0.0/16", "10.0.9.0/24");
     let outside = format!(
         "{narrow}databases: {{store: {{engine: postgres-17}}}}\nnetwork: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.0.0/24}}}}}}"
     );
@@ -73,7 +74,7 @@ fn reach_says_no_only_if_an_enforced_rule_blocks() {
 
 #[test]
 fn an_assertion_that_only_a_written_rule_keeps_is_a_warning() {
-    let narrow = SHOP.replace("10.0.0.0/16", "10.0.9.0/24");
+    let narrow = SHOP.edited("10.0.0.0/16", "10.0.9.0/24");
     for (file, assertion, expected) in [
         (SHOP, "web cannot reach db", "assertion-unenforced"),
         (SHOP, "web cannot reach internet on 25/tcp", "assertion-unenforced"),
@@ -95,7 +96,7 @@ fn an_assertion_that_only_a_written_rule_keeps_is_a_warning() {
 #[test]
 fn diff_calls_no_traffic_blocked_for_an_outbound_rule_without_effect() {
     let file = |base: &str, outbound: &str| {
-        let pool = base.replacen("app: {os:", "app: {groups: locked, os:", 1);
+        let pool = base.edited_once("app: {os:", "app: {groups: locked, os:");
         format!(
             "{pool}security-groups: {{locked: {{inbound: [], outbound: [{{port: {outbound}, to: internet}}]}}}}"
         )
@@ -131,7 +132,7 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
     ] {
         assert!(rows.iter().any(|found| found == row), "{row}: {rows:#?}");
     }
-    let rows = by_service(&THREE_SERVERS.replace("container-firewall: enforce\n", ""));
+    let rows = by_service(&THREE_SERVERS.edited("container-firewall: enforce\n", ""));
     let is_of_web =
         |row: &&String| row.contains("web") && row.ends_with(",db,[15432/tcp],db-proxy:5432,true]");
     assert!(rows.iter().any(|row| is_of_web(&row)), "{rows:#?}");
@@ -149,7 +150,7 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
 #[test]
 fn a_port_that_only_other_bridges_gain_is_a_finding() {
     let starts = ["product-port", "private-site"];
-    let file = BRIDGES.replace("network: jail", "network: none");
+    let file = BRIDGES.edited("network: jail", "network: none");
     for (from, to, expected) in [
         ("", "", "product-port-exposed"),
         ("product: redis", "product: redis, publish: []", ""),
@@ -171,7 +172,7 @@ fn an_empty_publish_replaces_the_ports_of_a_product() {
         let topology = rancher_topology::load(file).unwrap();
         topology[topology.service_named("sessions").unwrap()].publish.len()
     };
-    let closed = BRIDGES.replace("product: redis", "product: redis, publish: []");
+    let closed = BRIDGES.edited("product: redis", "product: redis, publish: []");
     assert_eq!([published(BRIDGES), published(&closed)], [1, 0]);
     assert_eq!(answer(&closed, "reach t.yaml wiki sessions")["verdict"], "refused");
     assert_eq!(answer(&closed, "reach t.yaml shop sessions")["verdict"], "admitted");

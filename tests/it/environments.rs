@@ -6,6 +6,7 @@ use rancher_topology::validate::{mend, validate_in};
 use rancher_topology::{load, load_in, validate};
 
 use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::deploy::SITE;
 
 const SHOP: &str = include_str!("../data/environments/shop.yaml");
@@ -22,13 +23,14 @@ fn project(text: &str) -> (tempfile::TempDir, impl Fn(&str) -> Ran + use<>) {
 fn an_environment_equals_the_file_with_its_keys_written_in() {
     let shared = SHOP.split("environments:").next().unwrap();
     let staging = shared
-        .replace("3, first-address: 10.0.1.10", "2, first-address: 10.0.1.50")
-        .replace("LEVEL=info", "LEVEL=debug")
-        .replace("{tcp: 8080}", "{http: {port: 8080, path: /}}")
-        .replace("{secret: PEER}", "{node-address: web}");
+        .edited("3, first-address: 10.0.1.10", "2, first-address: 10.0.1.50")
+        .edited("LEVEL=info", "LEVEL=debug")
+        .edited("{tcp: 8080}", "{http: {port: 8080, path: /}}")
+        .edited("{secret: PEER}", "{node-address: web}");
     for (name, expected) in [("production", shared), ("staging", staging.split("  mailer").next().unwrap())] {
         let mut topology = load_in(SHOP, Some(name)).unwrap();
-        assert_eq!(topology.environment.take().as_deref(), Some(name));
+        assert_eq!(topology.environment.as_deref(), Some(name));
+        topology.set_environment(None);
         let [found, expected] =
             [topology, load(expected).unwrap()].map(|own| serde_json::to_string_pretty(&own).unwrap());
         assert_eq!(found, expected);
@@ -42,7 +44,7 @@ fn a_listener_is_changed_by_its_port() {
     );
     let listener = &load_in(&text, Some("test")).unwrap().load_balancers[0].listeners[0];
     assert_eq!((listener.listen.port, listener.forward.port), (80, 9090));
-    let errors = load_in(&text.replace("80/HTTP", "81/http"), Some("test")).unwrap_err();
+    let errors = load_in(&text.edited("80/HTTP", "81/http"), Some("test")).unwrap_err();
     assert_eq!(errors[0].help.as_deref(), Some("did you mean `80/http`?"));
 }
 
@@ -81,12 +83,12 @@ fn an_error_points_at_the_overriding_line_and_names_its_environment() {
 
 #[test]
 fn a_shared_allow_covers_the_overriding_lines_and_is_used_by_one_environment() {
-    let text = SHOP.replace("      site:\n", "      site:\n        image: example.com/shop\n");
+    let text = SHOP.edited("      site:\n", "      site:\n        image: example.com/shop\n");
     let has =
         |text: &str, name, id| validate_in(text, Some(name), None).findings.iter().any(|own| own.id == id);
     assert!(has(&text, "staging", "unpinned-image") && !has(&text, "production", "unpinned-image"));
     let allow = |text: &str| {
-        text.replace("    <<: *app\n", "    <<: *app\n    allow: {unpinned-image: Staging follows main}\n")
+        text.edited("    <<: *app\n", "    <<: *app\n    allow: {unpinned-image: Staging follows main}\n")
     };
     let allowed = allow(&text);
     assert!(!has(&allowed, "staging", "unpinned-image") && !has(&allowed, "production", "unused-allow"));
@@ -128,7 +130,7 @@ fn a_rendered_folder_keeps_its_environment() {
     let (folder, run) = project(SHOP.split("environments:").next().unwrap());
     assert_eq!(run("render shop.yaml --out out").code, Some(0));
     assert_says(&run("show shop.yaml --environment production").err, "the file has no `environments`");
-    fs::write(folder.path().join("shop.yaml"), SHOP.replace("mailer:1.0", "mailer:1.1")).unwrap();
+    fs::write(folder.path().join("shop.yaml"), SHOP.edited("mailer:1.0", "mailer:1.1")).unwrap();
     let unclaimed = run("render shop.yaml --out out --environment staging").err;
     assert_says(&unclaimed, "echo NAME >out/.rancher-gen/environment");
     fs::write(folder.path().join("out/.rancher-gen/environment"), "production\n").unwrap();
@@ -163,16 +165,16 @@ fn deploy_refuses_another_state_and_changes_only_the_image_of_its_environment() 
     assert_says(&deploy("production"), "the applied environment is staging");
     assert_says(&deploy("staging"), "render shop.yaml --environment staging --out rendered/staging");
     let edited = fs::read_to_string(folder.path().join("shop.yaml")).unwrap();
-    assert_eq!(edited, text.replace("staging: {}", "staging: {services: {web: {image: web:2}}}"));
+    assert_eq!(edited, text.edited("staging: {}", "staging: {services: {web: {image: web:2}}}"));
 }
 
 #[test]
 fn tighten_keeps_a_rule_that_another_environment_needs() {
     let group = "security-groups:\n  web:\n    inbound:\n      - {port: 22/tcp, from: office}\n      - {port: 8080/tcp, from: self}\n";
     let text = SHOP
-        .replace("engine: docker-29", "engine: docker-29, groups: web")
-        .replace("[\"web:22\", site]", "\"web:22\"")
-        .replace("mailer:1.0\",", "mailer:1.0\", traffic-to: site,")
+        .edited("engine: docker-29", "engine: docker-29, groups: web")
+        .edited("[\"web:22\", site]", "\"web:22\"")
+        .edited("mailer:1.0\",", "mailer:1.0\", traffic-to: site,")
         + group;
     assert_says(
         &project(&text).1("tighten shop.yaml --environment staging").err,

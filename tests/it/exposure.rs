@@ -1,9 +1,10 @@
 //! Nothing is more open than the topology file means, without a finding or a warning in the plan.
 
-use rancher_topology::rollout::planning::opened_sites;
+use rancher_topology::rollout::opened_sites;
 use rancher_topology::topology::AwsAction;
 use rancher_topology::{Diagnostic, load, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{Project, SITES_ON_AWS, has, private_sites_on_aws};
 
 const RENTED: &str = "name: club
@@ -50,7 +51,7 @@ load-balancers: {{front: {{{keys}, targets: app, listeners: [{listeners}]}}}}\n"
 }
 
 fn for_office(text: &str, server: &str) -> String {
-    text.replace("198.51.100.0/24}", &format!("198.51.100.0/24, traffic-to: '{server}'}}"))
+    text.edited("198.51.100.0/24}", &format!("198.51.100.0/24, traffic-to: '{server}'}}"))
 }
 
 /// Applies the help of a finding to a topology file.
@@ -60,9 +61,9 @@ type Remedy<'r> = &'r dyn Fn(&str) -> String;
 fn a_public_load_balancer_with_one_declared_client_gets_the_line_that_closes_it() {
     let http = "{listen: 80/http, forward: 3000/http}";
     let group = "security-groups: {front: {inbound: [{port: 80/tcp, from: office}]}}";
-    let with_group = |text: &str| text.replace("targets: app", "groups: front, targets: app") + group;
+    let with_group = |text: &str| text.edited("targets: app", "groups: front, targets: app") + group;
     let internal = "load-balancers: {front: {scheme: internal}}";
-    let with_internal = |text: &str| text.replace("internet-facing", "internal");
+    let with_internal = |text: &str| text.edited("internet-facing", "internal");
     let cases: [(_, _, _, _, Remedy<'_>); 4] = [
         (ON_AWS, "kind: application", http, group, &with_group),
         (
@@ -107,7 +108,7 @@ fn a_proxy_in_front_of_the_sites_is_advised_behind_and_never_clients() {
     let help = findings(&text, "site-is-public").remove(0).help.unwrap();
     assert!(help.contains("{sites: {behind: office}}") && !help.contains("clients:"), "{help}");
     assert_eq!(
-        messages(&text.replace("trusted-proxies", "scheme: internal, trusted-proxies"), "site-is-public"),
+        messages(&text.edited("trusted-proxies", "scheme: internal, trusted-proxies"), "site-is-public"),
         ""
     );
 }
@@ -167,7 +168,7 @@ fn a_written_rule_for_a_private_path_needs_a_port_of_its_own() {
 
 #[test]
 fn a_password_needs_tls_on_the_internet() {
-    let in_a_lan = RENTED.replace(", public: 203.0.113.17", "");
+    let in_a_lan = RENTED.edited(", public: 203.0.113.17", "");
     let cdn = for_office(RENTED, "sites");
     for (start, keys, balancer, is_reported) in [
         (RENTED, "https: false", "", true),
@@ -240,8 +241,8 @@ services:
 #[test]
 fn no_rule_on_aws_forwards_a_private_site_for_every_address() {
     let in_maintenance = private_sites_on_aws()
-        .replace(", maintenance: true", "")
-        .replace("listen: ", "maintenance: true, listen: ");
+        .edited(", maintenance: true", "")
+        .edited("listen: ", "maintenance: true, listen: ");
     for text in [private_sites_on_aws(), in_maintenance] {
         let topology = load(&text).unwrap();
         let mut forwarded = 0;

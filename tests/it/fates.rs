@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use proptest::prelude::*;
-use rancher_topology::rollout::{Fate, Folder, fates};
+use rancher_topology::change::{Fate, Folder, fates};
 use rancher_topology::{Topology, load};
 use serde::Deserialize;
 

@@ -6,6 +6,7 @@ use rancher_topology::fix::{EditError, EditErrorKind};
 use rancher_topology::prelude::*;
 
 use crate::support::arbitrary::hostile;
+use crate::support::edit::Edit as _;
 use crate::support::examples::AS_WRITTEN;
 
 const SHOP: &str = r#"# The shop.
@@ -171,7 +172,7 @@ fn a_new_service_has_the_layout_of_its_neighbour() {
     file.add(["services", "web"], &service).unwrap();
     let added = "  web:\n    image: nginx:1.29.1\n    placement: mgmt-host\n    files:\n      - path: /etc/a.conf\n        \
                  text: |\n          a\n          b\n";
-    assert_eq!(file.as_str(), AS_WRITTEN.replace("\n# 36 x tunnel", &format!("{added}\n# 36 x tunnel")));
+    assert_eq!(file.as_str(), AS_WRITTEN.edited("\n# 36 x tunnel", &format!("{added}\n# 36 x tunnel")));
 }
 
 #[test]
@@ -212,7 +213,7 @@ fn json_stays_json() {
 fn a_list_with_a_block_scalar_can_grow_and_shrink() {
     for header in ["|", "|-", ">-", "| # a script"] {
         let list = format!("    command:\n      - sh\n      - {header}\n        a\n        b\n");
-        let text = SHOP.replace("    labels:\n", &list);
+        let text = SHOP.edited("    labels:\n", &list);
         let mut file = FileEditor::parse(&text).unwrap();
         file.push(of("cache", "command"), "last").unwrap();
         assert_eq!(file.as_str(), text.replace(&list, &format!("{list}      - last\n")));

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::cli::{rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 
 const SHOP: &str = "\
 name: shop
@@ -52,7 +53,7 @@ fn source_paths_are_relative_to_the_topology_file() {
     // An old version on standard input uses the new version's folder.
     let piped = rancher_gen_fed(folder.path(), &["diff", "-", "clusters/shop.yaml"], SHOP);
     assert_eq!(piped.code, Some(0), "{}{}", piped.out, piped.err);
-    write("clusters/new.yaml", &SHOP.replace("true", "false").replace("app:1.0", "app:1.1"));
+    write("clusters/new.yaml", &SHOP.edited("true", "false").edited("app:1.0", "app:1.1"));
     let changed = run(&["diff", "clusters/shop.yaml", "clusters/new.yaml"]).out;
     assert!(
         changed.contains("recreated containers\n  db on n-1\n") && !changed.contains("after a restart"),
@@ -63,7 +64,7 @@ fn source_paths_are_relative_to_the_topology_file() {
 #[test]
 fn logs_have_a_limit_and_mounted_files_are_listed_for_the_installer() {
     let folder = tempfile::tempdir().unwrap();
-    let text = SHOP.replace(
+    let text = SHOP.edited(
         "files: {/etc/nginx/nginx.conf: {source: ../nginx/shop.conf}}",
         "volumes: ['/srv/a.conf:/a:ro', '/srv/b:/b']",
     );

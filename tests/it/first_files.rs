@@ -5,6 +5,7 @@ use rancher_topology::validate::{mend, validate_in};
 use rancher_topology::{Diagnostic, Topology, validate};
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::topology;
 
 const POOL: &str = "os: debian-13, engine: docker-29";
@@ -73,7 +74,7 @@ fn a_wrong_volume_hides_no_bypass_of_a_site() {
     let text = with_services(
         "web: {image: 'web:1.0.0', domain: shop.example.com, listen: 80, health: /up, clients: admins, volumes: './a:/a'}",
     );
-    let findings = validate(&text.replace("'app:22'", "['app:22', web]")).findings;
+    let findings = validate(&text.edited("'app:22'", "['app:22', web]")).findings;
     assert_eq!(findings.iter().map(|finding| finding.id).collect::<Vec<_>>(), ["site-bypassed", "volume"]);
 }
 
@@ -93,7 +94,7 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             with_pool("count: 2, first-address: 10.0.1.10") + subnets,
             "`first-address: {a: 10.0.1.10, b: 10.0.2.10}`",
         ),
-        (with_pool("hosts: {a: 10.0.0.2}").replace("'app:22'", "ssh"), "`app:22`"),
+        (with_pool("hosts: {a: 10.0.0.2}").edited("'app:22'", "ssh"), "`app:22`"),
         (with_services(&format!("web: {{{site}, port: 2368, health: /up}}")), "`listen`"),
         (with_services("db: {image: 'db:1.0.0', port: '127.0.0.1:81:80'}"), "`publish: \"127.0.0.1:81:80\"`"),
         (
@@ -127,7 +128,7 @@ fn one_cause_has_one_finding_whose_edit_ends_it() {
             "{main: {cidr: 10.0.0.0/24}}",
         ),
         (with_pool("hosts: {a: {private: 10.0.0.2, public: 203.0.113.1}}"), "`address`"),
-        (with_pool("hosts: {a: 10.0.0.2}").replace("docker-29", "docker"), "`engine: docker-29`"),
+        (with_pool("hosts: {a: 10.0.0.2}").edited("docker-29", "docker"), "`engine: docker-29`"),
         (with_services(&format!("web: {{{site}, listen: 80, health: {{path: /ping}}}}")), "/ping"),
         (
             with_services(&format!("web: {{{site}, listen: 80, health: /up, allow: admins}}")),
@@ -206,7 +207,7 @@ fn a_guessed_key_keeps_its_value() {
     let fixed = mend(&(with_pool("hosts: {a: 10.0.0.2, b: 10.0.0.3}") + apart)).text;
     assert_says(&fixed, "requires: [cache], traffic-to: [cache:11211]");
     let shared =
-        apart.replace("web: {", "web: &web {") + "\n  near: {<<: *web, placement: b}\n  far: {<<: *web}";
+        apart.edited("web: {", "web: &web {") + "\n  near: {<<: *web, placement: b}\n  far: {<<: *web}";
     assert_says(&mend(&(with_pool("hosts: {a: 10.0.0.2, b: 10.0.0.3}") + &shared)).text, "after: [cache]");
 }
 
@@ -251,7 +252,7 @@ fn a_choice_is_asked_with_the_values_of_the_file() {
         (with_pool("hosts: {box: shop.example.com}"), "`box: {address: ADDRESS, ssh: shop.example.com}`"),
         (with_pool("hosts: {a: {address: 10.0.0.2, public: shop.example.com}}"), "`ssh: shop.example.com`"),
         (with_pool("hosts: {a: {address: 10.0.0.2, public: '2001:db8::/64'}}"), "`2001:db8::1`"),
-        (with_pool("hosts: {a: 10.0.0.2}").replace("'app:22'", "app"), "`app:22`"),
+        (with_pool("hosts: {a: 10.0.0.2}").edited("'app:22'", "app"), "`app:22`"),
         (
             with_services("game: {image: 'game:1.0.0', publish: '2456:2456/udp'}"),
             "traffic-to: \"game:2456/udp\"",
@@ -358,7 +359,7 @@ fn the_missing_rule_for_ssh_comes_with_the_first_errors() {
         findings.iter().map(|finding| finding.id).collect::<Vec<_>>(),
         ["administrators-blocked", "unknown-word"]
     );
-    assert_eq!(findings[0].help, only_finding(&text.replace("sometimes", "always")).help);
+    assert_eq!(findings[0].help, only_finding(&text.edited("sometimes", "always")).help);
 }
 
 #[test]
@@ -381,7 +382,8 @@ services:
             .map(|finding| finding.id.to_owned())
             .filter(|id| id != "mixed-image-versions");
         let services = report.topology.iter().flat_map(|topology| &topology.services);
-        let texts = services.map(|service| format!("{} {:?}", service.image, service.environment));
+        let texts = services
+            .map(|service| format!("{} {:?}", service.image().unwrap_or_default(), service.environment));
         let has = |text: String| {
             format!(
                 "{}{}",
@@ -552,7 +554,7 @@ fn neither_a_shared_block_nor_a_role_hides_a_conflict() {
     let second_pool = format!("  data: {{{POOL}, hosts: {{b: 10.0.0.3}}}}\nendpoints");
     for text in [
         format!("x-app: &app {{env-file: .env}}\n{}", with_services(&format!("web: {{<<: *app, {site}}}"))),
-        with_services(&format!("web: {{role: app, {site}}}")).replace("endpoints", &second_pool),
+        with_services(&format!("web: {{role: app, {site}}}")).edited("endpoints", &second_pool),
     ] {
         assert!(validate(&text).findings.iter().any(|finding| finding.id == "port-conflict"), "{text}");
     }

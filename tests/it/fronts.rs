@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use rancher_topology::{load, validate};
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::haproxy::{Project, has};
 
@@ -23,7 +24,7 @@ services:
 #[test]
 fn only_the_front_reaches_the_proxy() {
     for front in ["cdn", "tunnel"] {
-        let text = CLUB.replace("behind: cdn", &format!("behind: {front}"));
+        let text = CLUB.edited("behind: cdn", &format!("behind: {front}"));
         assert!(validate(&text).findings.is_empty(), "{:#?}", validate(&text).findings);
         let project = Project::new(&text);
         for client in [front, "office", "198.18.0.2"] {
@@ -35,7 +36,7 @@ fn only_the_front_reaches_the_proxy() {
 
 #[test]
 fn a_front_that_others_could_imitate_is_an_error() {
-    let text = CLUB.replace("behind: cdn", "behind: [cdn, tunnel]");
+    let text = CLUB.edited("behind: cdn", "behind: [cdn, tunnel]");
     for (old, new, message) in [
         ("[192.0.2.0/24, '2001:db8::/32']", "internet", "everyone could name a false visitor"),
         ("addresses: [192.0.2.0/24, '2001:db8::/32']", "host: cdn.example.com", "needs `addresses`"),
@@ -75,7 +76,7 @@ fn five_hundred_sites_get_different_ports_and_earlier_ones_keep_theirs() {
 
 #[test]
 fn first_attempts_lead_to_the_right_key() {
-    let without_front = CLUB.replace("load-balancers: {sites: {behind: cdn}}\n", "");
+    let without_front = CLUB.edited("load-balancers: {sites: {behind: cdn}}\n", "");
     for (old, new, help) in [
         ("::/32']", "::/32'], traffic-to: 'app:443'", "{behind: cdn}"),
         ("::/32']", "::/32'], traffic-to: 'web:443'", "{behind: cdn}"),
@@ -103,7 +104,7 @@ fn the_further_statuses_of_a_probe_lead_no_client_to_a_standby() {
         let keys = format!(
             "'web:1.0.0', active-passive: {has_standby}, health: {{probe: {{http: {{port: 3000, path: /up, status: 429}}}}}}"
         );
-        let tree = rendered(&CLUB.replace("'web:1.0.0'", &keys)).tree;
+        let tree = rendered(&CLUB.edited("'web:1.0.0'", &keys)).tree;
         let settings = file(&tree, "nodes/a/processes/haproxy/files/etc/haproxy/haproxy.cfg");
         let accepts_status = settings.lines().any(|line| line.contains("expect") && line.contains("429"));
         assert_eq!(accepts_status, !has_standby, "{settings}");
@@ -112,7 +113,7 @@ fn the_further_statuses_of_a_probe_lead_no_client_to_a_standby() {
 
 #[test]
 fn a_site_behind_a_tunnel_is_not_called_private() {
-    let text = CLUB.replace("behind: cdn", "behind: tunnel");
+    let text = CLUB.edited("behind: cdn", "behind: tunnel");
     for (assertion, holds) in [
         ("internet cannot reach web", false),
         ("office cannot reach admin", false),
@@ -146,8 +147,7 @@ fn only_a_listener_without_a_destination_takes_the_plain_sites() {
         ("{listen: 8080/http, rules: [{path: /a, forward: 9000/http}]}", &[8080, 80]),
     ] {
         let keys = format!("listeners: {listener}, scheme: internal, trusted-proxies: 127.0.0.1");
-        let report =
-            validate(&CLUB.replace("behind: cdn", &keys).replace("domain:", "https: false, domain:"));
+        let report = validate(&CLUB.edited("behind: cdn", &keys).edited("domain:", "https: false, domain:"));
         let findings = format!("{:#?}", report.findings);
         let listeners = &report.topology.expect(&findings).load_balancers[0].listeners;
         assert_eq!(listeners.iter().map(|listener| listener.listen.port).collect::<Vec<_>>(), ports);

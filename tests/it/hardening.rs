@@ -1,5 +1,7 @@
 //! The findings about a container's access to its node, and about limits and versions that the file does not show.
 
+use crate::support::edit::Edit as _;
+
 const NODE: &str = "name: club
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {club-1: 203.0.113.17}}}
 services:
@@ -38,15 +40,11 @@ fn each_setting_has_its_finding_and_its_harmless_form_has_none() {
             tool("security-opt: 'no-new-privileges:true'"),
         ),
         ("product-limits", mongo.to_owned(), format!("{mongo}, ulimits: {{nofile: 64000}}")),
+        ("volume-hides-release", format!("{PHP}{NGINX}"), format!("{PHP}{NGINX}").edited("pages", "uploads")),
         (
             "volume-hides-release",
             format!("{PHP}{NGINX}"),
-            format!("{PHP}{NGINX}").replace("pages", "uploads"),
-        ),
-        (
-            "volume-hides-release",
-            format!("{PHP}{NGINX}"),
-            format!("{PHP}{NGINX}").replace("board", "wordpress"),
+            format!("{PHP}{NGINX}").edited("board", "wordpress"),
         ),
     ];
     for (id, bad, good) in cases {
@@ -55,7 +53,7 @@ fn each_setting_has_its_finding_and_its_harmless_form_has_none() {
         assert!(!has_finding(&file(&good), id), "{good}");
     }
     assert!(!has_finding(
-        &format!("{NODE}  db: {{{mongo}}}\n").replace("docker-29", "docker-28"),
+        &format!("{NODE}  db: {{{mongo}}}\n").edited("docker-29", "docker-28"),
         "product-limits"
     ));
 }
@@ -65,7 +63,7 @@ fn a_later_system_is_no_misspelling() {
     for (system, help) in
         [("debian-14", "`os: other`"), ("ubuntu-28.04", "`os: other`"), ("debain-13", "`debian-13`")]
     {
-        let report = rancher_topology::validate(&NODE.replace("debian-13", system));
+        let report = rancher_topology::validate(&NODE.edited("debian-13", system));
         assert!(
             report.findings[0].help.as_ref().unwrap().contains(help),
             "{system}: {:?}",

@@ -8,6 +8,7 @@ use rancher_topology::prelude::{FlowGraph, Reach, SecurityPolicy, Severity, Verd
 
 use crate::support::arbitrary::broken::broken;
 use crate::support::cli::{Ran, assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{top, topology};
 
 struct Imported {
@@ -310,7 +311,7 @@ proptest! {
 
     #[test]
     fn a_corrupted_project_gives_a_valid_topology_or_an_error(
-        text in broken(vec![include_str!("../data/import/shop/compose.yaml").replace("include:", "x-include:").replace("extends:", "x-extends:")])
+        text in broken(vec![include_str!("../data/import/shop/compose.yaml").edited("include:", "x-include:").edited("extends:", "x-extends:")])
     ) {
         let files = [("compose.yaml", text.as_bytes()), (".env", b"TAG=1\nDB_PASSWORD=x"), ("env/app.env", b"A=1")];
         let imported = import_files(&files, "");
@@ -356,7 +357,7 @@ fn nodes_from_unrelated_ranges_get_no_invented_network() {
     let files = [("one/compose.yaml", compose), ("two/compose.yaml", compose)];
     for address in ["10.0.3.10", "203.0.113.17"] {
         let text = import_files(&files, &format!("one two --node other={address}")).text;
-        let network = rancher_topology::load(&text).unwrap().network;
+        let network = rancher_topology::load(&text).unwrap().network.clone();
         assert_eq!(format!("{:?}", network.ranges), format!("[10.0.1.10/32, {address}/32]"), "{text}");
     }
 }
@@ -466,8 +467,14 @@ fn a_build_keeps_its_source() {
     ];
     let Imported { text, .. } = import_files(&files, "");
     assert_says(&text, "image: mail:1 build: shop/mail");
-    let web =
-        topology(&text).services.into_iter().find(|own| own.image == "shop-web").unwrap().build.unwrap();
+    let web = topology(&text)
+        .services
+        .iter()
+        .find(|service| service.image() == Some("shop-web"))
+        .unwrap()
+        .build()
+        .unwrap()
+        .clone();
     assert_eq!(
         format!("{} {:?} {:?}", web.context, web.target, web.args),
         r#"shop/web Some("live") {"A": "1"}"#
@@ -486,7 +493,7 @@ fn a_build_keeps_its_secrets_and_its_caches() {
 secrets: {npm: {environment: NPM_TOKEN}, key: {file: ./id_ed25519}}";
     let imported = import_files(&[("compose.yaml", compose), (".env", b"NPM_TOKEN=p8Wz4nRt6y")], "");
     let text = &imported.text;
-    let build = topology(text).services[0].build.clone().unwrap();
+    let build = topology(text).services[0].build().unwrap().clone();
     let secrets: Vec<_> = build.secrets.iter().map(|(id, name)| format!("{id}={name}")).collect();
     assert_eq!(secrets, ["deploy.key=KEY", "npm=NPM_TOKEN"]);
     assert_eq!([build.cache_from, build.cache_to].concat(), ["type=gha", "type=gha,mode=max"]);

@@ -4,6 +4,7 @@ use rancher_topology::validate;
 use serde_json::{Value, json};
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::processes::{topology, with_files};
 
@@ -166,12 +167,12 @@ fn the_shop_has_no_findings_and_its_jobs_are_never_down() {
             "{printed}"
         );
     }
-    let plan = with_files(shop, &shop.replace("app:1.0.0", "app:1.1.0"), "plan one two").out;
+    let plan = with_files(shop, &shop.edited("app:1.0.0", "app:1.1.0"), "plan one two").out;
     assert_says(&plan, "2 app-1 runs the job migrate");
     assert_says(&plan, "rancher-gen deploy two");
     assert_says(&plan, "schedules nightly (1.0.0 -> 1.1.0)");
     assert_says(
-        &with_files(shop, &shop.replace("nightly:", "weekly:"), "plan one two").out,
+        &with_files(shop, &shop.edited("nightly:", "weekly:"), "plan one two").out,
         "schedules weekly; removes the job nightly",
     );
     assert!(!plan.contains("\nnightly") && !plan.contains("ansible-playbook"), "{plan}");
@@ -189,7 +190,7 @@ fn the_playbook_stops_for_a_step_that_it_lacks() {
 fn systemd_219_gets_no_prefix_for_root() {
     let text = site(&["j: {run: j, placement: n, user: app, job: true}"]);
     for (text, is_old) in
-        [(text.replace("debian-12", "centos-7").replace("docker-29", "none"), true), (text, false)]
+        [(text.edited("debian-12", "centos-7").edited("docker-29", "none"), true), (text, false)]
     {
         let tree = rendered(&text).tree;
         let unit = file(&tree, "nodes/n-1/systemd/rancher-gen-job@j.service");

@@ -8,6 +8,7 @@ use rancher_topology::prelude::{Severity, validate};
 
 use crate::support::arbitrary::broken::broken;
 use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 
 const BASE: &str = "service: shop
 image: ann/shop
@@ -293,8 +294,8 @@ fn deployments_on_one_server_keep_their_secrets_data_and_releases_apart() {
     assert_says(&text, "{secret: TEST_POSTGRES_PASSWORD}} volumes: /root/shop-test-db/data:");
     assert_says(&text, "domain: test.example.com traffic-to: test-db:5432/tcp");
     let topology = validate(&text).topology.unwrap();
-    let built: Vec<_> = topology.services.iter().filter(|service| service.build.is_some()).collect();
-    assert!(built[0].build != built[1].build && built[0].image != built[1].image, "{text}");
+    let built: Vec<_> = topology.services.iter().filter(|service| service.build().is_some()).collect();
+    assert!(built[0].build() != built[1].build() && built[0].image() != built[1].image(), "{text}");
     assert_eq!(topology.nodes.len(), 1);
 
     let text = with_staging("");
@@ -339,7 +340,7 @@ fn deployments_on_one_server_keep_their_secrets_data_and_releases_apart() {
 fn a_server_with_a_name_and_an_address_is_one_node() {
     let folder = tempfile::tempdir().unwrap();
     let words = ["import", "-", "--out", "-", "--node", "box=203.0.113.17"];
-    let ran = rancher_gen_fed(folder.path(), &words, &BASE.replace("role: web", "host: box"));
+    let ran = rancher_gen_fed(folder.path(), &words, &BASE.edited("role: web", "host: box"));
     assert_says(&ran.err, "2 services on 1 node");
 }
 

@@ -3,6 +3,7 @@
 use rancher_gen::tree::Tree;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered, top, without_docs};
 
 const PLAIN: &str = include_str!("../../examples/rancher-rke2/topology.yaml");
@@ -63,7 +64,7 @@ fn the_bucket_keeps_the_snapshots_of_each_server_and_a_new_server_restarts_no_ot
         (include_str!("../data/kubernetes/topology.yaml"), "server-1/processes/rke2-server");
     let [three, five] = [(3, 42), (5, 70)].map(|(servers, limit)| {
         let text =
-            plain.replace("count: 3", &format!("count: {servers}")) + "  snapshots: {keep: 14, bucket: old}";
+            plain.edited("count: 3", &format!("count: {servers}")) + "  snapshots: {keep: 14, bucket: old}";
         let tree = without_docs(&text).tree;
         let config = file(&tree, &format!("nodes/{server}/files/etc/rancher/rke2/config.yaml"));
         assert_says(config, &format!("etcd-s3-retention: {limit}"));
@@ -77,7 +78,7 @@ fn the_red_hat_family_gets_settings_for_network_manager() {
     let path =
         "nodes/agent-1/processes/rke2-agent/files/etc/NetworkManager/conf.d/rancher-gen-kubernetes.conf";
     for (os, has_file) in [("rocky-9", true), ("rhel-10", true), ("ubuntu-24.04", false)] {
-        let text = include_str!("../data/kubernetes/topology.yaml").replace("debian-12", os);
+        let text = include_str!("../data/kubernetes/topology.yaml").edited("debian-12", os);
         assert_eq!(without_docs(&text).tree.get(path).is_some(), has_file, "{os}");
     }
 }

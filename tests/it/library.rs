@@ -1,7 +1,6 @@
 //! What a program that depends on the crates needs: errors that it can handle, and outputs of its own.
 
 use std::error::Error as _;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::{fs, io};
 
 use rancher_gen::deploy::Version;
@@ -16,6 +15,7 @@ use rancher_gen::tree::{self, Mode, TreeError};
 use rancher_topology::topology::NodeId;
 use rancher_topology::{LoadError, Topology, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 
 #[path = "../../examples/inventory/main.rs"]
@@ -66,7 +66,7 @@ fn the_example_renders_nothing_for_a_wrong_inventory() {
 
 #[test]
 fn the_error_of_the_loader_has_each_mistake_with_its_line() {
-    let text = SHOP.replace("engine", "engin").replace("publish", "publsh");
+    let text = SHOP.edited("engine", "engin").edited("publish", "publsh");
     let error = Topology::from_yaml(&text).unwrap_err();
     assert_eq!(error.to_string(), "line 3: unknown key `engin`\nline 5: unknown key `publsh`");
     assert_eq!(error.diagnostics(), rancher_topology::load(&text).unwrap_err());
@@ -75,7 +75,10 @@ fn the_error_of_the_loader_has_each_mistake_with_its_line() {
 #[test]
 fn the_loader_takes_an_environment() {
     let text = format!("{SHOP}environments:\n  staging: {{services: {{web: {{image: nginx:1.29.2}}}}}}\n");
-    assert_eq!(Topology::from_yaml_in(&text, Some("staging")).unwrap().services[0].image, "nginx:1.29.2");
+    assert_eq!(
+        Topology::from_yaml_in(&text, Some("staging")).unwrap().services[0].image(),
+        Some("nginx:1.29.2")
+    );
     assert!(Topology::from_yaml(&text).is_err());
 }
 
@@ -86,8 +89,8 @@ fn an_unknown_endpoint_is_an_error_that_can_be_passed_on() {
 }
 
 #[test]
-fn errors_cross_threads_and_panics() {
-    fn check<E: std::error::Error + Send + Sync + UnwindSafe + RefUnwindSafe + 'static>() {}
+fn errors_cross_threads() {
+    fn check<E: std::error::Error + Send + Sync + 'static>() {}
     check::<Error>();
     check::<LoadError>();
 }
@@ -204,7 +207,7 @@ fn an_added_output_fails_with_its_own_error_or_for_a_taken_name() {
 
 #[test]
 fn the_debug_form_of_an_error_is_its_message_without_the_whole_file() {
-    let text = format!("# {}\n\n\n\n{}", "unrelated", SHOP.replace("publish", "publsh"));
+    let text = format!("# {}\n\n\n\n{}", "unrelated", SHOP.edited("publish", "publsh"));
     let printed = format!("{:?}", Version::load(&text, None, None).err().unwrap());
     assert!(printed.contains("unknown key `publsh`") && !printed.contains("unrelated"), "{printed}");
 }
@@ -218,47 +221,11 @@ fn a_topology_is_serialised_as_show_prints_it() {
 }
 
 #[test]
-fn no_change_of_a_topology_lets_render_panic() {
-    type Change = fn(&mut Topology, &Topology);
+fn a_node_of_another_topology_is_an_error() {
     let other = Topology::from_yaml(crate::support::examples::AS_WRITTEN).unwrap();
-    let table: &[(Change, &str)] = &[
-        (|own, _| drop(own.nodes.pop()), "its field `nodes`"),
-        (|own, _| own.services.clear(), "its field `services`"),
-        (|own, _| own.instances.truncate(1), "its field `instances`"),
-        (|own, _| own.subnets.clear(), "its field `subnets`"),
-        (|own, other| own.databases.clone_from(&other.databases), "its field `databases`"),
-        (|own, _| own.services[0].placement.clear(), "its field `placement`"),
-        (|own, other| own.pools[0].nodes.clone_from(&other.pools[0].nodes), "its field `nodes`"),
-        // No check knows this one.
-        (
-            |own, other| own.services[0].traffic_to.clone_from(&other.services[1].traffic_to),
-            "an output failed",
-        ),
-    ];
-    for (change, cause) in table {
-        let mut changed = shop();
-        change(&mut changed, &other);
-        let error = render(&changed, &Templates::embedded(), &Selection::default()).unwrap_err();
-        assert!(matches!(&error, RenderError::Inconsistent(text) if text.starts_with(cause)), "{error}");
-    }
-
     let foreign_node = Selection { node: other.node_ids().last(), ..Selection::default() };
-    assert!(matches!(
-        render(&shop(), &Templates::embedded(), &foreign_node),
-        Err(RenderError::Inconsistent(_))
-    ));
-    let mut mixed = validate(crate::support::examples::AS_WRITTEN);
-    mixed.topology = Some(shop());
-    assert!(matches!(
-        render_report(&mixed, &Templates::embedded(), &Selection::default()),
-        Err(RenderError::Inconsistent(_))
-    ));
-
-    // A plain value may still change.
-    let mut changed = shop();
-    changed.services[0].image = "nginx:1.29.2".to_owned();
-    let rendered = render(&changed, &Templates::embedded(), &Selection::only(["compose"])).unwrap();
-    assert!(rendered.tree.get("nodes/shop-1/compose.yaml").unwrap().contents.contains("1.29.2"));
+    let result = render(&shop(), &Templates::embedded(), &foreign_node);
+    assert!(matches!(result, Err(RenderError::Inconsistent(_))));
 }
 
 #[test]

@@ -9,8 +9,10 @@ mod support {
     pub mod cases;
     pub mod changes;
     pub mod cli;
+    pub mod edit;
     pub mod examples;
     pub mod fixtures;
+    pub mod markup;
     pub mod packets;
     pub mod rule_sets;
     pub mod terraform_state;
@@ -91,6 +93,7 @@ mod reach;
 mod readers;
 mod readme;
 mod reference;
+mod reference_lints;
 mod released;
 mod rented_servers;
 mod routed;

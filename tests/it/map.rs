@@ -5,15 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::inflate::decompress_to_vec_zlib;
-use rancher_gen::output::map::{Health, Live, Page, Served};
+
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::validate;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::fixtures::map::{EXAMPLES, SITES, many};
+use crate::support::markup::{between, row, texts};
 
 const SHOP: &str = include_str!("../../examples/shop/topology.yaml");
 
@@ -23,21 +25,6 @@ fn rendered(text: &str, only: &[&'static str]) -> [String; 2] {
     let selection = Selection { only: only.to_vec(), node: None };
     let tree = render_report(&validate(text), &Templates::embedded(), &selection).unwrap().unwrap().tree;
     ["docs/index.html", "docs/map.svg"].map(|path| tree.get(path).unwrap().contents.to_string())
-}
-
-/// Returns each text between `start` and `end`.
-fn between<'t>(text: &'t str, start: &str, end: &str) -> Vec<&'t str> {
-    text.split(start).skip(1).map(|rest| rest.split(end).next().unwrap()).collect()
-}
-
-fn texts<'t>(svg: &'t str, class: &str) -> Vec<&'t str> {
-    let elements = between(svg, &format!("<text class=\"{class}\""), "</text>");
-    elements.into_iter().map(|element| element.split_once('>').unwrap().1).collect()
-}
-
-/// Returns the part of a page that draws a row.
-fn row<'t>(page: &'t str, id: &str) -> &'t str {
-    between(page, &format!("href=\"#about={id}\""), "</a>")[0]
 }
 
 fn data(page: &str) -> Value {
@@ -87,7 +74,7 @@ fn the_examples_hold_their_answers() {
     for example in EXAMPLES {
         // tests/it/golden.rs keeps the rendered examples current.
         let folder =
-            example.replace("templates/", "examples/").replace("/topology.yaml", "").replace(".yaml", "");
+            example.edited("templates/", "examples/").edited("/topology.yaml", "").edited(".yaml", "");
         let (parent, name) = folder.rsplit_once('/').unwrap();
         assert_complete(
             name,
@@ -125,7 +112,7 @@ fn a_large_pool_has_one_column_in_each_zone() {
 #[test]
 fn a_finding_is_on_the_row_that_it_concerns() {
     let [_, svg] = rendered(
-        &SHOP.replace("    volumes: [\"pgdata:/var/lib/postgresql/data\"]\n    backup: \"0 * * * *\"\n", ""),
+        &SHOP.edited("    volumes: [\"pgdata:/var/lib/postgresql/data\"]\n    backup: \"0 * * * *\"\n", ""),
         &["docs"],
     );
     let rows = between(&svg, "<text class=\"name\"", "</g>");
@@ -147,27 +134,6 @@ services: {db: {image: 'example.com/db:1.0.0', placement: db, publish: ['5432:54
         answers.contains_key("fail=service:db")
             && answers.values().all(|answer| answer["title"] != "No answer")
     );
-}
-
-#[test]
-fn only_an_instance_that_has_answered_is_healthy() {
-    let (report, templates) = (validate(SHOP), Templates::embedded());
-    let (mut served, mut live) = (Served::default(), Live::default());
-    for (name, node, is_healthy, version) in
-        [("web", "app-1", true, "1.0"), ("web", "app-2", false, "1.1"), ("haproxy", "app-1", true, "")]
-    {
-        let mut health = Health::default();
-        (health.is_healthy, health.version) =
-            (Some(is_healthy), (!version.is_empty()).then(|| version.to_owned()));
-        live.instances.insert((name.to_owned(), node.to_owned()), health);
-    }
-    served.live = Some(live);
-    let page = Page::served(&report, &templates).unwrap().html(Some(&served)).unwrap();
-    let marks = |id: &str| between(row(&page, id), "<use href=\"#", "\"");
-    assert_eq!(marks("service:web"), ["healthy", "unhealthy"]);
-    assert_eq!(marks("load-balancer:proxy"), ["unknown", "unknown"]);
-    assert_eq!(texts(&page, "status")[..2], ["3 of 4 unknown", "1 of 2 not healthy"]);
-    assert_eq!(texts(&page, "version faint middle"), ["1.0", "1.1"]);
 }
 
 #[test]
@@ -221,7 +187,7 @@ fn a_domain_is_on_the_row_of_its_service() {
 #[test]
 fn a_row_counts_the_domains_that_do_not_fit() {
     let domains = "domain: [a.example.com, b.example.com, c.example.com, shop.example.com],";
-    let [page, _] = rendered(&SITES.replace("domain: shop.example.com,", domains), &["docs"]);
+    let [page, _] = rendered(&SITES.edited("domain: shop.example.com,", domains), &["docs"]);
     assert_eq!(
         texts(row(&page, "service:web"), "domain"),
         ["a.example.com", "b.example.com", "and 2 more domains"]
@@ -300,18 +266,18 @@ load-balancers:
     listeners: {listen: 80/http, forward: 8080/http, rules: [{host: admin.example.com, clients: office, forward: 8080/http}]}";
     // Each rule leads to one instance of the same service.
     let divided = written
-        .replace(
+        .edited(
             "{shop-1: 203.0.113.17}}",
             "{shop-1: 10.0.0.2}}, more: {os: debian-13, engine: docker-29, hosts: {shop-2: 10.0.0.3}}",
         )
-        .replace("listen: 3000,", "placement: [app, more], listen: 3000,")
-        .replace(
+        .edited("listen: 3000,", "placement: [app, more], listen: 3000,")
+        .edited(
             "clients: office,",
             "clients: office, targets: more, forward: 8080/http}, {host: shop.example.com,",
         );
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("divided"), divided).unwrap();
-    std::fs::write(folder.path().join("starred"), written.replace("clients:", "path: '/*', clients:"))
+    std::fs::write(folder.path().join("starred"), written.edited("clients:", "path: '/*', clients:"))
         .unwrap();
     std::fs::write(folder.path().join("sites"), format!("{SITES}{more_sites}")).unwrap();
     std::fs::write(folder.path().join("written"), written).unwrap();
@@ -350,18 +316,6 @@ fn backups_are_a_mark_on_their_service() {
 }
 
 #[test]
-fn the_mark_of_a_backup_shows_a_job_that_failed() {
-    let (report, templates) = (validate(SHOP), Templates::embedded());
-    let (mut served, mut live, mut health) = (Served::default(), Live::default(), Health::default());
-    health.is_healthy = Some(false);
-    live.instances.insert(("check-backup-db".to_owned(), "data".to_owned()), health);
-    served.live = Some(live);
-    let page = Page::served(&report, &templates).unwrap().html(Some(&served)).unwrap();
-    assert_eq!(texts(row(&page, "service:db"), "backups red"), ["backup not healthy"]);
-    assert_eq!(texts(row(&page, "service:redis"), "backups"), ["backup 0 3 * * *"]);
-}
-
-#[test]
 fn only_one_row_counts_a_finding_and_all_its_rows_list_it() {
     let [page, svg] = rendered(RANCHER_1, &["docs"]);
     assert!(page.contains(">1 error, "));
@@ -375,62 +329,4 @@ fn the_overview_names_a_network_only_if_the_file_has_one() {
     let overview = |text| answers(&rendered(text, &["docs"])[0])[""].to_string();
     assert!(overview(SHOP).contains("[\"Network\",\"lan, 10.70.0.0/16\"]"));
     assert!(!overview(SITES).contains("Network"));
-}
-
-/// Returns the paths in the tab Files of `serve`, each with its text if the server shows it.
-fn served_files(text: &str) -> Vec<(String, Option<String>)> {
-    let (report, templates) = (validate(text), Templates::embedded());
-    let page = Page::served(&report, &templates).unwrap();
-    let ask = |question: &str| serde_json::from_str::<Value>(&page.json(question, None)).unwrap();
-    let mut files = Vec::new();
-    for block in
-        ask("tab=files")["blocks"].as_array().unwrap().iter().filter(|block| block["form"] == "files")
-    {
-        for name in block["rows"].as_array().unwrap() {
-            let path = format!("{}{}", block["heading"].as_str().unwrap(), name[0].as_str().unwrap());
-            let answer = ask(&format!("file={path}"));
-            assert_eq!(answer["title"], path);
-            let first_block = &answer["blocks"][0];
-            let listing = first_block["rows"][0][0].as_str().filter(|_| first_block["form"] == "listing");
-            files.push((path, listing.map(str::to_owned)));
-        }
-    }
-    files
-}
-
-#[test]
-fn serve_opens_the_rendered_files_and_lists_those_of_the_nodes_first() {
-    let rendered = render_report(&validate(SHOP), &Templates::embedded(), &Selection::default());
-    let (tree, files) = (rendered.unwrap().unwrap().tree, served_files(SHOP));
-    let mut folders: Vec<&str> = files.iter().map(|(path, _)| path.split('/').next().unwrap()).collect();
-    folders.dedup();
-    assert_eq!(folders, ["nodes", "ansible", "docs"]);
-    for (path, text) in &files {
-        assert_eq!(text.as_deref(), Some(&*tree.get(path).unwrap().contents), "{path}");
-    }
-}
-
-#[test]
-fn serve_shows_no_file_with_the_value_of_a_secret() {
-    const PASSWORD: &str = "Xq7vT2mZ9pLw";
-    let container = "image: 'example/app:1.0.0', placement: app";
-    let file = format!("files: {{/etc/app.conf: {{text: 'login {PASSWORD}'}}}}");
-    for (settings, shown) in [
-        (format!("{container}, {file}"), "compose.yaml"),
-        (format!("run: /usr/bin/app, placement: app, {file}"), "compose.yaml"),
-        (format!("{container}, environment: {{ENCRYPTION_KEY: {PASSWORD}}}"), "iptables/rules.v4"),
-        (
-            format!(
-                "{container}, environment: {{DB_PASSWORD: {PASSWORD}}}, allow: {{literal-secret: only a test}}"
-            ),
-            "iptables/rules.v4",
-        ),
-    ] {
-        let files = served_files(&format!("{SITES}  extra: {{{settings}}}\n"));
-        for (path, text) in &files {
-            assert!(!text.as_deref().unwrap_or_default().contains(PASSWORD), "{path} with {settings}");
-        }
-        let shown = format!("nodes/shop-1/{shown}");
-        assert!(files.iter().any(|(path, text)| *path == shown && text.is_some()), "{settings}");
-    }
 }

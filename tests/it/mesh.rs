@@ -4,6 +4,7 @@ use rancher_topology::load;
 use rancher_topology::validate::validate;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 
 const SITE: &str = "name: shop
@@ -18,8 +19,7 @@ services:
 ";
 
 fn edited(old: &str, new: &str) -> String {
-    assert!(SITE.contains(old), "{old}");
-    SITE.replace(old, new)
+    SITE.edited(old, new)
 }
 
 /// Running clusters have these addresses, so the expected ones must never change.
@@ -118,7 +118,7 @@ fn the_answers_know_the_tunnel() {
 #[test]
 fn the_pods_of_kubernetes_use_the_tunnel() {
     let rke2 = include_str!("../data/kubernetes/mesh.yaml");
-    let k3s = rke2.replace("rke2r1", "k3s1").replace("rke2", "k3s");
+    let k3s = rke2.edited("rke2r1", "k3s1").edited("rke2", "k3s");
     for (text, path, setting) in [
         (
             rke2,
@@ -132,9 +132,9 @@ fn the_pods_of_kubernetes_use_the_tunnel() {
     for (text, expected) in [
         (format!("{rke2}  cni: calico"), "`cni: calico` does not work with `mesh`"),
         (format!("{k3s}  server-config: {{flannel-iface: eth0}}"), "`mesh` sets `flannel-iface`"),
-        (rke2.replace("k8s.example.com", "203.0.113.99"), "a virtual address does not work with `mesh`"),
+        (rke2.edited("k8s.example.com", "203.0.113.99"), "a virtual address does not work with `mesh`"),
         (
-            rke2.replace("k8s.example.com", "203.0.113.999"),
+            rke2.edited("k8s.example.com", "203.0.113.999"),
             "`203.0.113.999` is neither an IP address nor a load balancer",
         ),
     ] {
@@ -145,7 +145,7 @@ fn the_pods_of_kubernetes_use_the_tunnel() {
 #[test]
 fn a_private_rancher_answers_its_own_pods_and_an_alert_names_its_records() {
     let text = include_str!("../data/kubernetes/mesh.yaml")
-        .replace("addresses: internet", "addresses: 192.0.2.9")
+        .edited("addresses: internet", "addresses: 192.0.2.9")
         + "  rancher: {version: 2.13.1, hostname: rancher.example.com}\nalerts: {webhook: {secret: HOOK}}\n";
     let tree = rendered(&text).tree;
     let texts: String = tree

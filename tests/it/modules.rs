@@ -6,17 +6,11 @@ use std::path::Path;
 use crate::support::examples::top;
 
 /// A module may import only the modules before it.
-const MODEL: &str = "cycles names wording diagnostic scalar packet netfilter document fix provider topology \
-                     product foreign flow policy reach failure probe audit lint rancher validate tighten change rollout shown loader builder prelude";
-
-/// The pairs that import each other. Products set defaults, and the changes of data follow from `rollout::fates`.
-const MODEL_EXCEPTIONS: &[[&str; 2]] = &[["topology", "product"], ["change", "rollout"]];
+const MODEL: &str = "cycles names wording diagnostic scalar packet netfilter document fix provider topology product resolve \
+                     foreign flow policy reach failure probe audit lint rancher validate tighten change rollout shown loader builder prelude";
 
 const LIBRARY: &str = "causes exit parallel text quote template tree read report explain table answers show output rollout error \
-                       environment find input remote import deploy cli";
-
-/// SARIF has the documentation of each lint, which shows a finding.
-const LIBRARY_EXCEPTIONS: &[[&str; 2]] = &[["report", "explain"]];
+                       environment find input project remote import deploy cli";
 
 /// For each module, the modules that it imports, each with a file that does so.
 type Imports = BTreeMap<String, BTreeMap<String, String>>;
@@ -96,9 +90,7 @@ fn follow<'a>(text: &'a str, mut path: Vec<&'a str>, all: &mut Vec<Vec<&'a str>>
 
 #[test]
 fn a_module_imports_only_earlier_ones() {
-    for (source, order, exceptions) in
-        [("rancher-topology/src", MODEL, MODEL_EXCEPTIONS), ("rancher-gen/src", LIBRARY, LIBRARY_EXCEPTIONS)]
-    {
+    for (source, order) in [("rancher-topology/src", MODEL), ("rancher-gen/src", LIBRARY)] {
         let place = |name: &str| {
             order
                 .split(' ')
@@ -108,12 +100,8 @@ fn a_module_imports_only_earlier_ones() {
         let all = imports(source, &[]);
         for (module, used) in &all {
             for (other, file) in used {
-                let is_allowed = place(other) < place(module) || exceptions.contains(&[module, other]);
-                assert!(is_allowed, "{file} imports {other}, which comes after {module}");
+                assert!(place(other) < place(module), "{file} imports {other}, which comes after {module}");
             }
-        }
-        for [module, other] in exceptions {
-            assert!(all[*module].contains_key(*other), "{module} no longer needs an exception for {other}");
         }
     }
 }

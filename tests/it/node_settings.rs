@@ -1,6 +1,7 @@
 //! Kernel parameters of a pool, limits of a host process, and the owners of folders.
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::containers::{app, findings};
 use crate::support::fixtures::processes::{topology, with_files};
@@ -41,7 +42,7 @@ fn a_host_process_has_limits() {
          TimeoutStopSec=120000ms",
     );
     assert_says(
-        &lines(&new.replace("debian-12", "centos-7"), unit).join(" "),
+        &lines(&new.edited("debian-12", "centos-7"), unit).join(" "),
         "LimitNOFILE=9000 LimitMEMLOCK=infinity MemoryLimit=1073741824",
     );
     let definition = |text: &str| {
@@ -49,7 +50,7 @@ fn a_host_process_has_limits() {
         let settings = file(&tree, "nodes/n-1/processes/a/settings");
         settings.lines().find(|line| line.starts_with("definition")).unwrap().to_owned()
     };
-    assert_ne!(definition(&new), definition(&new.replace("9000", "9001")));
+    assert_ne!(definition(&new), definition(&new.edited("9000", "9001")));
     assert_says(&with_files(&new, "", "show one").out, "nofile=1024:9000");
     assert_says(&findings(&app("29", "run: a, cap-add: NET_ADMIN")), "add a drop-in to `files`");
 }

@@ -9,6 +9,7 @@ use rancher_gen::tree::Tree;
 use regex::Regex;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, file, rendered, rendered_part, top, topology};
 use crate::support::fixtures::systemd::two_owners;
 use crate::support::tree::on_disk;
@@ -42,7 +43,7 @@ fn only(text: &str, outputs: &[&'static str]) -> Rendered {
 fn topologies() -> Vec<String> {
     let example = |name: &str| fs::read_to_string(top().join("examples").join(name)).unwrap();
     let kubernetes =
-        format!("edition: 2027\n{}", example("rancher-rke2/topology.yaml").replace("\nedition: 2027", ""));
+        format!("edition: 2027\n{}", example("rancher-rke2/topology.yaml").edited("\nedition: 2027", ""));
     vec![
         format!("{HEAD}{EVERYTHING}"),
         HARDENED.to_owned(),
@@ -197,7 +198,7 @@ fn with_partners(addresses: &[String], servers: &str) -> String {
         "partners: {{os: debian-13, engine: none, hosts: {{{}}}, traffic-to: [{servers}]}}",
         hosts.join(", ")
     );
-    HEAD.replace("nodes: {", &format!("nodes: {{{pool}, "))
+    HEAD.edited("nodes: {", &format!("nodes: {{{pool}, "))
 }
 
 #[test]

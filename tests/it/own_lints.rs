@@ -9,6 +9,7 @@ use rancher_topology::prelude::*;
 use rancher_topology::topology::Endpoint;
 use serde_json::{Value, json};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, top, topology, without_docs};
 
 const OWNER: Lint =
@@ -90,7 +91,7 @@ fn an_own_lint_is_reported_and_allowed_like_any_other() {
 
 #[test]
 fn deploy_and_fix_leave_the_allow_of_another_tool_alone() {
-    let text = SHOP.replace("listen: 3000", "listen: 3000, allow: {company/owner-label: It leaves}");
+    let text = SHOP.edited("listen: 3000", "listen: 3000, allow: {company/owner-label: It leaves}");
     assert!(Version::load(&text, None, None).is_ok());
     assert!(Validator::new().mend(&text).text.contains("company/owner-label"));
 }
@@ -98,9 +99,9 @@ fn deploy_and_fix_leave_the_allow_of_another_tool_alone() {
 #[test]
 fn an_own_lint_can_fix_and_counts_as_unchecked_in_a_broken_file() {
     let validator = Validator::new().lint(&OWNER);
-    let mended = validator.mend(&SHOP.replace(", labels: {owner: platform}", ""));
+    let mended = validator.mend(&SHOP.edited(", labels: {owner: platform}", ""));
     assert!(mended.text.contains("{run: /usr/bin/agent, labels: {owner: nobody}}"), "{}", mended.text);
-    for broken in ["name: [", &SHOP.replace("traffic-to: db", "traffic-to: bd")] {
+    for broken in ["name: [", &SHOP.edited("traffic-to: db", "traffic-to: bd")] {
         assert!(
             validator.text(broken).unchecked.iter().any(|unchecked| unchecked.id == OWNER.id),
             "{broken}"
@@ -111,8 +112,8 @@ fn an_own_lint_can_fix_and_counts_as_unchecked_in_a_broken_file() {
 #[test]
 fn an_own_lint_has_its_page_and_its_rule_in_sarif() {
     let text = SHOP
-        .replace(", labels: {owner: platform}", "")
-        .replace("labels: {owner: shop}", "allow: {company/owner-label: Soon}");
+        .edited(", labels: {owner: platform}", "")
+        .edited("labels: {owner: shop}", "allow: {company/owner-label: Soon}");
     let report = Validator::new().lint(&OWNER).text(&text);
     let source = Source { name: "shop.yaml".to_owned(), text };
 
@@ -149,13 +150,13 @@ fn labels_of_processes_and_databases_are_shown_and_change_no_file() {
     let shown = serde_json::to_value(topology(SHOP)).unwrap();
     assert_eq!(shown["services"]["agent"]["labels"]["owner"], "platform");
     assert_eq!(shown["databases"]["db"]["labels"]["owner"], "data");
-    let on_aws = AS_WRITTEN.replace("    port: 3306\n", "    port: 3306\n    labels: [owner=data]\n");
+    let on_aws = AS_WRITTEN.edited("    port: 3306\n", "    port: 3306\n    labels: [owner=data]\n");
     assert_eq!(
         serde_json::to_value(topology(&on_aws)).unwrap()["databases"]["rancher-ext-db"]["labels"]["owner"],
         "data"
     );
 
-    let renamed = SHOP.replace("owner: platform", "owner: others").replace("owner: data", "owner: others");
+    let renamed = SHOP.edited("owner: platform", "owner: others").edited("owner: data", "owner: others");
     let (before, after) = (without_docs(SHOP).tree, without_docs(&renamed).tree);
     for (path, file) in before.iter() {
         assert_eq!(after.get(path.as_str()), Some(file), "{path}");

@@ -6,6 +6,7 @@ use std::fs;
 use rancher_gen::output::{Selection, render};
 use rancher_gen::template::Templates;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{top, topology};
 
 const PRIVATE_SITE: &str = "
@@ -56,7 +57,7 @@ fn a_part_of_the_installer_is_replaced_by_a_script_or_by_a_template() {
 #[test]
 fn a_script_that_lacks_a_function_is_refused() {
     let path = "node/state/folder.sh";
-    let script = built_in(path).replace("\nwas_healthy()", "\n# was_healthy()");
+    let script = built_in(path).edited("\nwas_healthy()", "\n# was_healthy()");
     let message = rendered_with(&[(path, &script)]).unwrap_err();
     assert!(message.contains(&format!("{path}: it does not define `was_healthy`\n")), "{message}");
 }

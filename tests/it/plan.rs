@@ -5,11 +5,12 @@ use std::fs;
 use serde_json::json;
 
 use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::plan::{SHOP, as_json, plan};
 
 #[test]
 fn interruptions_come_first_and_commands_last() {
-    let new = SHOP.replace("shop/db:1.0", "shop/db:1.1").replace("shop/app:1.0", "shop/app:2");
+    let new = SHOP.edited("shop/db:1.0", "shop/db:1.1").edited("shop/app:1.0", "shop/app:2");
     let ran = plan(SHOP, &new, &[]);
     assert_eq!(ran.code, Some(1), "{}", ran.err);
     let expected = "\
@@ -41,11 +42,11 @@ rancher-gen render new.yaml --out rendered
 
 #[test]
 fn a_service_with_a_second_replica_stays_available() {
-    let ran = plan(SHOP, &SHOP.replace("shop/app:1.0", "shop/app:2"), &[]);
+    let ran = plan(SHOP, &SHOP.edited("shop/app:1.0", "shop/app:2"), &[]);
     assert!(ran.out.starts_with("all services stay available\n\nSTEP "), "{}", ran.out);
     // Without a health check, the update does not wait for the first container.
-    let old = SHOP.replace("    health: {probe: {tcp: 8080}}\n", "");
-    let ran = plan(&old, &old.replace("shop/app:1.0", "shop/app:2"), &[]);
+    let old = SHOP.edited("    health: {probe: {tcp: 8080}}\n", "");
+    let ran = plan(&old, &old.edited("shop/app:1.0", "shop/app:2"), &[]);
     assert!(ran.out.starts_with("1 service may be interrupted: app\n"), "{}", ran.out);
     assert!(ran.out.contains("app          2 to 3  it has no health check"), "{}", ran.out);
 }
@@ -56,8 +57,8 @@ fn a_client_beside_a_replaced_server_can_restart() {
         let proxy = format!(
             "  front: {{image: 'proxy:1', placement: {placement}, after: app, health: {{probe: {{tcp: 80}}}}}}\n"
         );
-        let old = SHOP.replace("services:\n", &format!("services:\n{proxy}"));
-        plan(&old, &old.replace("shop/app:1.0", "shop/app:2"), &[]).out
+        let old = SHOP.edited("services:\n", &format!("services:\n{proxy}"));
+        plan(&old, &old.edited("shop/app:1.0", "shop/app:2"), &[]).out
     };
     let (one, two) = (with_proxy("n-2"), with_proxy("[n-2, n-3]"));
     assert!(one.starts_with("1 service may be interrupted: front\n"), "{one}");
@@ -69,21 +70,21 @@ fn a_client_beside_a_replaced_server_can_restart() {
 #[test]
 fn a_quorum_that_cannot_lose_a_member_is_named_with_each_step() {
     let pair =
-        SHOP.replace("shop/db:1.0', placement: n-1", "shop/db:1.0', quorum: majority, placement: [n-1, n-2]");
-    let ran = plan(&pair, &pair.replace("db:1.0", "db:1.1"), &[]);
+        SHOP.edited("shop/db:1.0', placement: n-1", "shop/db:1.0', quorum: majority, placement: [n-1, n-2]");
+    let ran = plan(&pair, &pair.edited("db:1.0", "db:1.1"), &[]);
     assert!(
         ran.out.contains("db           2, 3    only 1 of 2 containers stay up, and it needs 2"),
         "{}",
         ran.out
     );
-    let three = pair.replace("[n-1, n-2]", "n");
-    let ran = plan(&three, &three.replace("db:1.0', q", "db:1.1', health: {probe: {tcp: 5432}}, q"), &[]);
+    let three = pair.edited("[n-1, n-2]", "n");
+    let ran = plan(&three, &three.edited("db:1.0', q", "db:1.1', health: {probe: {tcp: 5432}}, q"), &[]);
     assert!(ran.out.starts_with("all services stay available\n"), "{}", ran.out);
 }
 
 #[test]
 fn a_database_that_moves_takes_its_data_with_it() {
-    let moved = SHOP.replace("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
+    let moved = SHOP.edited("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
     let ran = plan(SHOP, &moved, &[]);
     let expected = "\
 1 service is down while its data is copied: db
@@ -106,7 +107,7 @@ fn a_database_that_moves_takes_its_data_with_it() {
 #[test]
 fn secrets_that_a_node_did_not_need_before_are_named() {
     let secret = |node: &str| {
-        SHOP.replace(
+        SHOP.edited(
             "shop/db:1.0', placement: n-1",
             &format!("shop/db:1.0', environment: {{A: {{secret: PASSWORD}}}}, placement: {node}"),
         )
@@ -118,14 +119,14 @@ fn secrets_that_a_node_did_not_need_before_are_named() {
         "{}",
         ran.out
     );
-    assert!(!plan(&secret("n-1"), &secret("n-1").replace("db:1.0", "db:2"), &[]).out.contains("SECRET"));
+    assert!(!plan(&secret("n-1"), &secret("n-1").edited("db:1.0", "db:2"), &[]).out.contains("SECRET"));
 }
 
 #[test]
 fn an_engine_that_has_to_restart_is_named() {
     let routed = |networks: &str| {
-        SHOP.replace("docker-20.10.24, ", &format!("docker-29, routed: [{networks}], "))
-            .replace("debian-12", "debian-13")
+        SHOP.edited("docker-20.10.24, ", &format!("docker-29, routed: [{networks}], "))
+            .edited("debian-12", "debian-13")
     };
     let ran = plan(&routed(""), &routed("10.50.2.0/24"), &[]);
     assert!(ran.out.contains("\nssh root@10.50.1.13 systemctl restart docker #"), "{}{}", ran.err, ran.out);
@@ -135,7 +136,7 @@ fn an_engine_that_has_to_restart_is_named() {
 #[test]
 fn adding_and_removing_nodes_is_planned() {
     let more =
-        SHOP.replace("count: 3", "count: 4").replace("placement: [n-2, n-3]", "placement: [n-2, n-3, n-4]");
+        SHOP.edited("count: 3", "count: 4").edited("placement: [n-2, n-3]", "placement: [n-2, n-3, n-4]");
     let actions = |old: &str, new: &str| {
         let steps = as_json(old, new)["steps"].clone();
         let steps = steps.as_array().unwrap().iter();
@@ -153,7 +154,7 @@ fn adding_and_removing_nodes_is_planned() {
 
 #[test]
 fn a_renamed_service_is_briefly_down() {
-    let ran = plan(SHOP, &SHOP.replace("  proxy: {", "  web: {"), &[]);
+    let ran = plan(SHOP, &SHOP.edited("  proxy: {", "  web: {"), &[]);
     assert!(ran.out.starts_with("1 service is briefly down: web\n"), "{}", ran.out);
     assert!(ran.out.contains("removes proxy; starts web (1.0)\n"), "{}", ran.out);
 }
@@ -162,7 +163,7 @@ fn a_renamed_service_is_briefly_down() {
 fn changed_configuration_files_get_separate_restart_steps() {
     let with = |text: &str| {
         let file = format!("    files: [{{path: /etc/app.conf, text: {text}}}]\n");
-        SHOP.replace("    environment: {DB", &(file + "    environment: {DB"))
+        SHOP.edited("    environment: {DB", &(file + "    environment: {DB"))
     };
     let steps = as_json(&with("old"), &with("new"))["steps"].clone();
     let steps = steps.as_array().unwrap().iter();
@@ -179,7 +180,7 @@ fn a_rendered_folder_can_replace_the_old_topology_file() {
     write(SHOP);
     assert_eq!(run(&["render", "shop.yaml", "--out", "out"]).code, Some(0));
     assert_eq!(run(&["plan", "out", "shop.yaml"]).out, "nothing to do\n");
-    let moved = SHOP.replace("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
+    let moved = SHOP.edited("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
     write(&moved);
     fs::write(folder.path().join("old.yaml"), SHOP).unwrap();
     assert_eq!(
@@ -204,7 +205,7 @@ fn a_rendered_folder_can_replace_the_old_topology_file() {
 
 #[test]
 fn a_renamed_node_keeps_its_containers() {
-    let renamed = SHOP.replace("nodes: {n: ", "nodes: {m: ").replace(" n-", " m-").replace("[n-", "[m-");
+    let renamed = SHOP.edited("nodes: {n: ", "nodes: {m: ").edited(" n-", " m-").edited("[n-", "[m-");
     for step in as_json(SHOP, &renamed)["steps"].as_array().unwrap() {
         assert_eq!((&step["created"], &step["removed"]), (&json!([]), &json!([])), "{step}");
     }
@@ -214,7 +215,7 @@ fn a_renamed_node_keeps_its_containers() {
 fn the_exit_code_says_whether_there_is_anything_to_do() {
     let same = plan(SHOP, &format!("# a comment more\n{SHOP}"), &[]);
     assert_eq!((same.code, same.out.as_str()), (Some(0), "nothing to do\n"), "{}", same.err);
-    assert_eq!(plan(SHOP, &SHOP.replace("count: 3", "count: three"), &[]).code, Some(3));
+    assert_eq!(plan(SHOP, &SHOP.edited("count: 3", "count: three"), &[]).code, Some(3));
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("new.yaml"), SHOP).unwrap();
     assert_eq!(rancher_gen_fed(folder.path(), &["plan", "-", "new.yaml"], SHOP).code, Some(0));
@@ -223,17 +224,17 @@ fn the_exit_code_says_whether_there_is_anything_to_do() {
 
 #[test]
 fn a_port_change_interrupts_clients_that_are_updated_in_another_step() {
-    let old = SHOP.replace("publish: ['80:80'],", "publish: ['80:80'], environment: {APP_PORT: 8080},");
-    let new = old.replace("8080:8080", "8081:8080").replace("port: 8080/tcp", "port: 8081/tcp");
+    let old = SHOP.edited("publish: ['80:80'],", "publish: ['80:80'], environment: {APP_PORT: 8080},");
+    let new = old.edited("8080:8080", "8081:8080").edited("port: 8080/tcp", "port: 8081/tcp");
     let interrupted = |new: &str| {
         let all = as_json(&old, new)["interruptions"].as_array().unwrap().clone();
         let of_ports = all.into_iter().filter(|one| one["reason"] == "port changes");
         of_ports.map(|one| json!([one["name"], one["first-step"], one["last-step"]])).collect::<Vec<_>>()
     };
     // The settings of the proxy change on n-1, before the first application does.
-    assert_eq!(interrupted(&new.replace("APP_PORT: 8080", "APP_PORT: 8081")), [json!(["proxy", 2, 3])]);
+    assert_eq!(interrupted(&new.edited("APP_PORT: 8080", "APP_PORT: 8081")), [json!(["proxy", 2, 3])]);
     let both =
-        new.replace("'8081:8080'", "'8080:8080', '8081:8080'").replace("APP_PORT: 8080", "APP_PORT: 8081");
+        new.edited("'8081:8080'", "'8080:8080', '8081:8080'").edited("APP_PORT: 8080", "APP_PORT: 8081");
     assert_eq!(interrupted(&both), Vec::<serde_json::Value>::new());
 }
 
@@ -243,7 +244,7 @@ fn commands_use_the_given_folder() {
     let run = |arguments: &[&str]| rancher_gen(folder.path(), arguments);
     let old = include_str!("../../templates/init/topology.yaml");
     fs::write(folder.path().join("old.yaml"), old).unwrap();
-    fs::write(folder.path().join("new.yaml"), old.replace("app:1.4.2", "app:1.4.3")).unwrap();
+    fs::write(folder.path().join("new.yaml"), old.edited("app:1.4.2", "app:1.4.3")).unwrap();
     assert!(run(&["plan", "a b", "new.yaml"]).err.contains("a new cluster needs no plan"));
     assert_eq!(run(&["render", "old.yaml", "--out", "a b"]).code, Some(0));
     let out = run(&["plan", "a b", "new.yaml"]).out;
@@ -253,11 +254,11 @@ fn commands_use_the_given_folder() {
 
 #[test]
 fn only_new_errors_stop_a_plan() {
-    let broken = SHOP.replace("port: 5432/tcp", "port: 5433/tcp");
+    let broken = SHOP.edited("port: 5432/tcp", "port: 5433/tcp");
     let out = plan(SHOP, &broken, &[]).out;
     assert!(out.starts_with("new.yaml has 1 new error:\n  error[flow-not-admitted]"), "{out}");
     assert!(out.contains("COMMANDS\n# STOP") && !out.contains("stay available"), "{out}");
-    assert!(!plan(&broken, &broken.replace("app:1.0", "app:2"), &[]).out.contains("# STOP"));
+    assert!(!plan(&broken, &broken.edited("app:1.0", "app:2"), &[]).out.contains("# STOP"));
     let folder = tempfile::tempdir().unwrap();
     let ran = rancher_gen_fed(folder.path(), &["render", "-", "--out", "out"], &broken);
     assert!(ran.err.ends_with("will not work until the errors are fixed\n"), "{}", ran.err);
@@ -265,21 +266,21 @@ fn only_new_errors_stop_a_plan() {
 
 #[test]
 fn data_that_the_update_does_not_copy_stops_a_plan() {
-    let old = SHOP.replace("shop/db:1.0", "postgres:16.4");
-    let out = plan(&old, &old.replace("postgres:16.4", "postgres:17.6"), &[]).out;
+    let old = SHOP.edited("shop/db:1.0", "postgres:16.4");
+    let out = plan(&old, &old.edited("postgres:16.4", "postgres:17.6"), &[]).out;
     assert!(out.starts_with("1 service does not start with its data: db\n"), "{out}");
     assert!(out.contains("COMMANDS\n# STOP") && !out.contains("briefly"), "{out}");
 }
 
 #[test]
 fn the_complete_command_has_the_option_of_each_obstacle() {
-    let old = SHOP.replace("shop/db:1.0", "postgres:16.4");
+    let old = SHOP.edited("shop/db:1.0", "postgres:16.4");
     for (new, id, option, is_harmless) in [
-        (old.replace("16.4", "17.6"), "data-format", " --leave db", false),
-        (old.replace("db", "orders"), "data-elsewhere", " --leave orders", false),
-        (old.replace("lan: 10.50.1.11", "lan: 10.50.1.21"), "data-elsewhere", " --move db", true),
+        (old.edited("16.4", "17.6"), "data-format", " --leave db", false),
+        (old.edited("db", "orders"), "data-elsewhere", " --leave orders", false),
+        (old.edited("lan: 10.50.1.11", "lan: 10.50.1.21"), "data-elsewhere", " --move db", true),
         (
-            old.replace("name: shop", "name: blog").replace("app:1.0", "app:2"),
+            old.edited("name: shop", "name: blog").edited("app:1.0", "app:2"),
             "other-cluster",
             " --adopt n-1,n-2,n-3",
             false,
@@ -303,7 +304,7 @@ fn the_complete_command_has_the_option_of_each_obstacle() {
 
 #[test]
 fn another_engine_version_needs_a_manual_step() {
-    let [old, new] = ["29", "28"].map(|version| SHOP.replace("20.10.24", version));
+    let [old, new] = ["29", "28"].map(|version| SHOP.edited("20.10.24", version));
     let out = plan(&old, &new, &[]).out;
     assert!(out.contains("# pool n: replace docker-29 with docker-28 yourself\n# install.sh"), "{out}");
 }
@@ -311,20 +312,20 @@ fn another_engine_version_needs_a_manual_step() {
 #[test]
 fn the_headline_agrees_with_the_warnings_below_it() {
     let etcd = |nodes: &str| {
-        let head = SHOP.split("security-groups").next().unwrap().replace(", groups: n", "");
-        head.replace("count: 3", "count: 6")
+        let head = SHOP.split("security-groups").next().unwrap().edited(", groups: n", "");
+        head.edited("count: 3", "count: 6")
             + "services: {etcd: {product: etcd, unit: etcd, placement: ["
             + nodes
             + "]}}"
     };
     let moved =
-        SHOP.replace("db:1.0', placement: n-1", "db:1.0', placement: n-2").replace("/srv/db", "/srv/pg");
-    let modern = SHOP.replace("20.10.24", "29");
+        SHOP.edited("db:1.0', placement: n-1", "db:1.0', placement: n-2").edited("/srv/db", "/srv/pg");
+    let modern = SHOP.edited("20.10.24", "29");
     for (old, new, line) in [
         (&*etcd("n-1, n-2, n-3"), etcd("n-4, n-5, n-6"), "can lose its quorum permanently: etcd"),
         (SHOP, moved, "does not start with its data: db"),
-        (&modern, modern.replace("docker-29", "docker-28"), "read the warnings below"),
-        (&modern, modern.replace("docker-29", "docker-29, routed: 10.50.2.0/24"), "Docker has to restart"),
+        (&modern, modern.edited("docker-29", "docker-28"), "read the warnings below"),
+        (&modern, modern.edited("docker-29", "docker-29, routed: 10.50.2.0/24"), "Docker has to restart"),
     ] {
         let out = plan(old, &new, &[]).out;
         let headline = out.split("\n\n").next().unwrap();
@@ -338,7 +339,7 @@ fn the_headline_agrees_with_the_warnings_below_it() {
 fn another_certificate_restarts_its_service() {
     let with = |keys: &str| {
         let more = format!("active-passive: true\n    certificate: {{folder: /tls, {keys}}}");
-        SHOP.replace("requires: db", &more)
+        SHOP.edited("requires: db", &more)
     };
     let old = with("names: [a.example, b.example]");
     for keys in ["names: c.example", "names: a.example, owner: 7"] {

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::plan::{as_json, plan};
 
 const RACK: &str = "
@@ -37,10 +38,7 @@ services:
 ";
 
 fn edited(text: &str, edits: &[(&str, &str)]) -> String {
-    edits.iter().fold(text.to_owned(), |text, (from, to)| {
-        assert!(text.contains(from), "{from}");
-        text.replace(from, to)
-    })
+    edits.iter().fold(text.to_owned(), |text, (from, to)| text.edited(from, to))
 }
 
 /// Returns the name, the certainty and the nodes of the first and the last step of each interruption with a reason.
@@ -171,13 +169,13 @@ fn new_targets_do_not_answer_between_the_apply_and_their_step() {
     let out = plan(CLOUD, &new, &[]).out;
     assert_says(&out, "after the apply, none of its targets runs the service yet");
     assert_says(&out, "the target group changes from a-1, a-2 to b-1, b-2");
-    assert_eq!(as_json(CLOUD, &new.replace("targets: b", "targets: [a, b]"))["interruptions"], json!([]));
+    assert_eq!(as_json(CLOUD, &new.edited("targets: b", "targets: [a, b]"))["interruptions"], json!([]));
 }
 
 #[test]
 fn a_pool_that_leaves_a_security_group_is_named_as_unchecked() {
     let old = edited(CLOUD, &[("  b: {", "  b: {groups: [x, y], ")]) + "security-groups: {x: {}, y: {}}";
-    assert_says(&plan(&old, &old.replace("[x, y]", "x"), &[]).out, "b leaves the security group y");
+    assert_says(&plan(&old, &old.edited("[x, y]", "x"), &[]).out, "b leaves the security group y");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use rancher_topology::validate;
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::rendered;
 use crate::support::fixtures::processes::{STORE, topology, with_files};
 
@@ -53,7 +54,7 @@ fn each_mistake_has_one_error() {
 #[test]
 fn a_pool_without_an_engine_gets_nothing_of_docker() {
     for services in ["", STORE] {
-        let text = topology("none", services).replace("interfaces: eth0, ", "");
+        let text = topology("none", services).edited("interfaces: eth0, ", "");
         let findings = format!("{:?}", validate(&text).findings);
         assert!(
             ["container", "Docker", "image", "volume", "single-instance"]
@@ -71,7 +72,7 @@ fn a_pool_without_an_engine_gets_nothing_of_docker() {
             assert!(is_shared || !whole.contains("docker") && !whole.contains("172.17."), "{whole}");
             let is_read = ["/rules.v", "docs/"].iter().any(|name| path.as_str().contains(name));
             // `container-type` is a property of the page's style sheet.
-            assert!(!is_read || !whole.replace("container-type", "").contains("container"), "{whole}");
+            assert!(!is_read || !whole.edited("container-type", "").contains("container"), "{whole}");
         }
     }
 }
@@ -92,8 +93,8 @@ fn plan_and_diff_name_restarts_and_data() {
         assert_says(&ran.out, words);
         assert!(!ran.out.contains("container"), "{ran:?}");
     }
-    let listed = old.replace("store: one", "store: '${{ members app \"{node}\" }}'");
-    let ran = with_files(&listed, &listed.replace("count: 3", "count: 4"), "plan one two");
+    let listed = old.edited("store: one", "store: '${{ members app \"{node}\" }}'");
+    let ran = with_files(&listed, &listed.edited("count: 3", "count: 4"), "plan one two");
     assert!(ran.out.contains("changes the firewall\n") && !ran.out.contains("restarts"), "{ran:?}");
 }
 
@@ -120,7 +121,7 @@ fn plan_warns_about_other_voters_and_a_renamed_process() {
         assert_says(&plan(&old, from, to), "its voters change");
     }
     assert_says(&plan(&old, "1.70", "1.71"), "all services stay available");
-    assert_says(&plan(&old.replace("count: 3", "count: 1"), " etcd:", " store:"), "briefly down: store");
+    assert_says(&plan(&old.edited("count: 3", "count: 1"), " etcd:", " store:"), "briefly down: store");
 }
 
 #[test]
@@ -136,8 +137,8 @@ endpoints: {office: {addresses: 10.50.9.0/24, traffic-to: a}}";
 fn packages_need_a_route_to_the_internet() {
     for (keys, is_reported) in [("unit: a", false), ("unit: a, packages: a", true)] {
         let text = topology("none, public-address: false", &format!("  a: {{{keys}, placement: n}}"))
-            .replace("name: rack", "name: rack, provider: aws")
-            .replace("1.0/24", "1.0/24, zone: eu-west-1a");
+            .edited("name: rack", "name: rack, provider: aws")
+            .edited("1.0/24", "1.0/24, zone: eu-west-1a");
         assert_eq!(validate(&text).findings.iter().any(|one| one.id == "aws-no-internet"), is_reported);
     }
 }
@@ -146,7 +147,7 @@ fn packages_need_a_route_to_the_internet() {
 fn plan_does_not_propose_to_copy_the_data_of_several_voters() {
     let on = |nodes: &str| {
         topology("none", &format!("  etcd: {{product: etcd, unit: etcd, placement: [{nodes}]}}"))
-            .replace("count: 3", "count: 6")
+            .edited("count: 3", "count: 6")
     };
     let out = with_files(&on("n-1, n-2, n-3"), &on("n-4, n-5, n-6"), "plan one two").out;
     assert_says(&out, "# STOP: move one member of etcd per update");
@@ -163,7 +164,7 @@ fn plan_does_not_propose_to_copy_the_data_of_several_voters() {
 fn only_a_single_replaced_member_counts_as_replicated() {
     let on = |nodes: &str| {
         topology("none", &format!("  etcd: {{product: etcd, unit: etcd, placement: [{nodes}]}}"))
-            .replace("count: 3", "count: 6")
+            .edited("count: 3", "count: 6")
     };
     let diff = |nodes: &str| with_files(&on("n-1, n-2, n-3"), &on(nodes), "diff one two").out;
     assert!(!diff("n-1, n-2, n-4").contains("stays on"));
@@ -182,8 +183,8 @@ fn plan_placement(keys: &str, from: &str, to: &str) -> String {
     let [old, new] = [from, to].map(|nodes| {
         let nodes: Vec<String> = nodes.chars().map(|digit| format!("n-{digit}")).collect();
         topology("docker-29", &format!("  s: {{{keys}, placement: [{}]}}", nodes.join(", ")))
-            .replace("count: 3", "count: 6")
-            .replace("2379-2380", "1024-65535")
+            .edited("count: 3", "count: 6")
+            .edited("2379-2380", "1024-65535")
     });
     with_files(&old, &new, "plan one two").out
 }
@@ -232,7 +233,7 @@ fn simulate_suggests_requires_for_the_client_of_a_lost_server() {
     let simulate =
         |services: &str| with_files(&topology("none", services), "", "simulate one --fail store").out;
     assert_says(
-        &simulate(&STORE.replace(", requires: store", "")),
+        &simulate(&STORE.edited(", requires: store", "")),
         "if app cannot work without store, add `requires",
     );
     assert!(!simulate(STORE).contains("note:"));

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cli::{Ran, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 use crate::support::fixtures::reach::OPEN_AND_SHUT;
 
@@ -194,7 +195,7 @@ fn matrix_of(text: &str, arguments: &[&str]) -> String {
 
 #[test]
 fn matrix_prints_a_table_of_open_connections() {
-    let text = OPEN_AND_SHUT.replace("outbound: []", "outbound: [{port: any, to: 10.0.0.0/16}]");
+    let text = OPEN_AND_SHUT.edited("outbound: []", "outbound: [{port: any, to: 10.0.0.0/16}]");
     let expected = "\
 FROM                  TO             PORTS          SERVICE
 box (2 nodes)         box (2 nodes)  22/tcp         (host process)
@@ -209,9 +210,9 @@ IPv4 only. Use --all for more detail, or --format json for the complete list.
 Containers appear as their nodes; --services lists them by name.
 ";
     assert_eq!(matrix_of(&text, &[]), expected);
-    let fifty = matrix_of(&text.replace("count: 2", "count: 50"), &[]);
+    let fifty = matrix_of(&text.edited("count: 2", "count: 50"), &[]);
     let words = |table: &str| table.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(words(&fifty), words(&expected.replace("(2 nodes)", "(50 nodes)")));
+    assert_eq!(words(&fifty), words(&expected.edited("(2 nodes)", "(50 nodes)")));
     for format in ["json", "csv"] {
         assert_eq!(matrix_of(&text, &["--format", format]), matrix_of(&text, &["--format", format, "--all"]));
     }
@@ -219,14 +220,14 @@ Containers appear as their nodes; --services lists them by name.
     let unused = matrix_of(OPEN_AND_SHUT, &["--port", "9"]);
     assert!(unused.contains("SERVICE\nbox (2 nodes)  internet  9/tcp  -\n\n"), "{unused}");
     let aws = OPEN_AND_SHUT
-        .replace("name: lab,", "name: lab, provider: aws,")
-        .replace("10.0.1.0/24}", "10.0.1.0/24, zone: eu-west-1a}");
+        .edited("name: lab,", "name: lab, provider: aws,")
+        .edited("10.0.1.0/24}", "10.0.1.0/24, zone: eu-west-1a}");
     assert_eq!(matrix_of(&aws, &["--port", "9"]), "No connection is allowed on 9/tcp over IPv4.\n");
 }
 
 #[test]
 fn matrix_marks_a_range_with_an_unknown_route() {
-    let out = matrix_of(&OPEN_AND_SHUT.replace("10.0.1.0/25", "192.168.7.0/24"), &[]);
+    let out = matrix_of(&OPEN_AND_SHUT.edited("10.0.1.0/25", "192.168.7.0/24"), &[]);
     assert!(out.contains("192.168.7.0/24  box (2 nodes)  22/tcp (?)     (host process)\n"), "{out}");
     assert!(out.contains("\n(?) depends on"), "{out}");
 }

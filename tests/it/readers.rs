@@ -6,6 +6,8 @@ use rancher_gen::read::{ip_address, ipset, iptables};
 use rancher_topology::netfilter::AddressSet;
 use rancher_topology::packet::Family;
 
+use crate::support::edit::Edit as _;
+
 /// Wherever a dump is truncated, verdicts that the missing part could change are uncertain.
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
@@ -72,7 +74,7 @@ COMMIT
     // Earlier decisions stay certain: the raw table drops the first packet.
     assert_eq!(certain, [0, 1, 2].into());
     // A table without COMMIT before the next table may be incomplete too.
-    let (said, notes) = verdicts(&whole.replacen("COMMIT\n", "", 1));
+    let (said, notes) = verdicts(&whole.edited_once("COMMIT\n", ""));
     assert_eq!((notes, said[0], said[6]), (1, Verdict::Refused, Verdict::Possible));
 }
 

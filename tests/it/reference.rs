@@ -26,8 +26,8 @@ fn no_list_of_values_has_an_empty_item() {
 
 #[test]
 fn the_page_of_lints_is_current() {
-    current("docs/lints.md", &rancher_gen::explain::page());
-    let pages = rancher_gen::explain::family_pages();
+    current("docs/lints.md", &crate::reference_lints::page());
+    let pages = crate::reference_lints::family_pages();
     for (path, text) in &pages {
         current(&format!("docs/{path}"), text);
     }

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use rancher_topology::document::read;
 use rancher_topology::{Topology, load, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{Project, RENTED, has};
 
 const BLOG: &str =
@@ -21,10 +22,7 @@ services:
 
 #[track_caller]
 fn edited(text: &str, edits: &[(&str, &str)]) -> String {
-    edits.iter().fold(text.to_owned(), |text, (old, new)| {
-        has(&text, old);
-        text.replacen(old, new, 1)
-    })
+    edits.iter().fold(text.to_owned(), |text, (old, new)| text.edited_once(old, new))
 }
 
 fn findings(text: &str) -> String {
@@ -61,8 +59,8 @@ services:
         &[("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3"), ("health: /", "volumes: 'data:/data'")],
     );
     has(&findings(&grown), "`web` stores data, so it needs a `placement`");
-    has(&findings(&one.replace("198.51.100.7", "internet")), "may reach 2222/tcp (SSH)");
-    has(&findings(&one.replace("ssh-port: 2222, ", "")), "write `ssh-port: 2222`");
+    has(&findings(&one.edited("198.51.100.7", "internet")), "may reach 2222/tcp (SSH)");
+    has(&findings(&one.edited("ssh-port: 2222, ", "")), "write `ssh-port: 2222`");
 }
 
 #[test]
@@ -171,7 +169,7 @@ fn a_server_on_another_node_gets_its_name_and_its_port() {
 #[test]
 fn a_new_site_changes_no_port_and_a_wildcard_leaves_other_names_to_acme() {
     let sites = "load-balancers: {sites: {listeners: {listen: 443/https, certificate-secret: WILD}}}\n";
-    let blog = BLOG.replace("blog.example.com", "['*.example.com', blog.example.org]");
+    let blog = BLOG.edited("blog.example.com", "['*.example.com', blog.example.org]");
     let text = edited(RENTED, &[("services:\n", &format!("{sites}services:\n{blog}"))]);
     let [before, after] = [RENTED, &text].map(|text| load(text).unwrap());
     assert_eq!([ports(&before, "web"), ports(&after, "web")], ["21521:3000"; 2]);
@@ -266,7 +264,7 @@ echo 'listener tcp LISTEN 0 1 *:111 *:* users:(("rpcbind",pid=2))'
     );
     has(&text, "On shop-1, it will close 111/tcp (rpcbind)");
     assert_eq!(findings(&text), "");
-    let with_services = text.replace("# services", "services").replace("\n#   ", "\n  ");
+    let with_services = text.edited("# services", "services").replace("\n#   ", "\n  ");
     assert_eq!(load(&with_services).unwrap().domains().len(), 1);
     assert!(
         validate(&with_services).findings.iter().all(|own| own.id == "single-instance"),

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::support::cli::{Ran, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, printed, rendered};
 use crate::support::fixtures::routed::topology;
 
@@ -113,15 +114,15 @@ fn allow_direct_routing_is_rendered_only_when_needed() {
     assert_eq!(settings, serde_json::json!({"allow-direct-routing": true}));
     assert!(!has(&topology("docker-27.5.1")), "this engine does not know the setting");
     assert!(!has(&topology("docker-28.0.4")), "this engine does not know the setting");
-    assert!(!has(&text.replace(", routed: 10.0.2.0/24", "")), "nothing is routed to containers");
-    assert!(!has(&text.replace(" publish: [\"8080:80\"],", "")), "no port is published");
+    assert!(!has(&text.edited(", routed: 10.0.2.0/24", "")), "nothing is routed to containers");
+    assert!(!has(&text.edited(" publish: [\"8080:80\"],", "")), "no port is published");
 }
 
 #[test]
 fn host_with_fresh_docker_rules_has_no_drift() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("addresses.txt"), ADDRESSES).unwrap();
-    let without_container = DOCKER_28.replace("-A DOCKER -d 172.17.0.2/32", "-A DOCKER -d 172.18.0.2/32");
+    let without_container = DOCKER_28.edited("-A DOCKER -d 172.17.0.2/32", "-A DOCKER -d 172.18.0.2/32");
     for (engine, rules, code) in [
         ("docker-20.10.24", DOCKER_20.to_owned(), 0),
         ("docker-28.5.2", DOCKER_28.to_owned(), 0),

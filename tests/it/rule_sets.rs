@@ -4,10 +4,11 @@ use std::net::IpAddr;
 
 use rancher_gen::read::iptables;
 use rancher_topology::netfilter::{
-    Change, Filter, Hook, HostFacts, Kind, Known, Packet, RuleSet, Verdict, openings,
+    Change, Filter, Hook, HostFacts, Known, Packet, RuleSet, Verdict, openings,
 };
 use rancher_topology::packet;
-use rancher_topology::packet::{Field, Intervals, State};
+use rancher_topology::packet::{Field, State};
+use rancher_topology::scalar::{DifferenceKind, Intervals};
 
 use crate::support::cli::rancher_gen;
 use crate::support::fixtures::rule_sets::{RULES, folder};
@@ -112,7 +113,7 @@ fn a_diff_agrees_with_the_verdict_for_each_packet() {
             let space = Known::from([(Field::Mark, one(0)), (Field::ConnectionMark, one(0))]);
             let mut was = Filter::new(&before, &facts, Hook::Forward, &space);
             let mut is = Filter::new(&after, &facts, Hook::Forward, &space);
-            for (at, kind) in Kind::ALL.into_iter().enumerate() {
+            for (at, kind) in DifferenceKind::ALL.into_iter().enumerate() {
                 let (differences, _) = change.differences(kind);
                 for difference in differences {
                     // An example can only show the first packet of a connection.
@@ -137,14 +138,14 @@ fn a_diff_agrees_with_the_verdict_for_each_packet() {
                     example.outbound.get_or_insert_with(|| INTERFACES[1].to_owned());
                     let answers = (was.verdict(&example), is.verdict(&example));
                     let right = match kind {
-                        Kind::Admits => answers == (Verdict::Refused, Verdict::Admitted),
-                        Kind::Refuses => answers == (Verdict::Admitted, Verdict::Refused),
-                        Kind::MayAdmit => matches!(
+                        DifferenceKind::Admits => answers == (Verdict::Refused, Verdict::Admitted),
+                        DifferenceKind::Refuses => answers == (Verdict::Admitted, Verdict::Refused),
+                        DifferenceKind::MayAdmit => matches!(
                             answers,
                             (Verdict::Refused | Verdict::Possible, Verdict::Possible)
                                 | (Verdict::Possible, Verdict::Admitted)
                         ),
-                        Kind::MayRefuse => matches!(
+                        DifferenceKind::MayRefuse => matches!(
                             answers,
                             (Verdict::Admitted | Verdict::Possible, Verdict::Possible)
                                 | (Verdict::Possible, Verdict::Refused)

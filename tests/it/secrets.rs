@@ -2,9 +2,11 @@
 
 use std::fs;
 
+use rancher_gen::deploy::{Options, Version, plan};
 use rancher_topology::{load, validate};
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::containers::{app, findings, with};
 use crate::support::fixtures::processes::with_files;
@@ -105,12 +107,10 @@ fn a_node_asks_for_each_secret_of_its_texts() {
 #[test]
 fn the_plan_knows_that_a_changed_file_with_a_secret_recreates_its_container() {
     let old = app("29", "image: 'a:1', user: '5', files: {/f: 'one ${{ secret A }}'}");
-    let new = old.replace("one ${{ secret A", "two ${{ secret B");
-    let [old_tree, new_tree] = [&old, &new].map(|text| rendered(text).tree);
-    let before = |path: &str| old_tree.get(path).map(|file| file.contents.to_string());
-    let topology = load(&new).unwrap();
-    assert_eq!(rancher_gen::output::compose::recreated(&topology, &new_tree, before)[0].containers, ["app"]);
-    assert_eq!(rancher_gen::output::compose::outdated(&topology, &new_tree, before), []);
+    let new = old.edited("one ${{ secret A", "two ${{ secret B");
+    let [before, after] = [&old, &new].map(|text| Version::load(text, None, None).unwrap());
+    let tasks = plan(&before, &after, &Options::default()).tasks;
+    assert!(tasks.last().unwrap().description.starts_with("replaces app"), "{tasks:?}");
     assert_says(&with_files(&old, &new, "plan one two").out, "B");
 }
 

@@ -5,6 +5,7 @@ use rancher_gen::template::Templates;
 use rancher_topology::load_in;
 use serde_json::Value;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::file;
 
 /// A topology with every kind of resource.
@@ -136,7 +137,7 @@ fn an_interface_endpoint_gets_its_private_zone() {
     let nodes = SHOP.split_once("load-balancers").unwrap().0.to_owned() + "environments: {staging: {}}";
     for (service, expected) in [("s3", false), ("logs", true)] {
         let policy =
-            policy_of_staging(&nodes.replace("unique-names: true", &format!("vpc-endpoints: [{service}]")));
+            policy_of_staging(&nodes.edited("unique-names: true", &format!("vpc-endpoints: [{service}]")));
         assert_eq!(allows(&policy, "route53:AssociateVPCWithHostedZone hostedzone/z", &[]), expected);
     }
 }
@@ -196,7 +197,7 @@ fn unique_names_fit_into_aws_and_leave_the_secrets_in_place() {
     for name in
         ["shop", "Shop", "a.b", "a_b", "3d", "internal", "customer-invoicing-one", "customer-invoicing-two"]
     {
-        let own = prefix(&SHOP.replace("shop", name), "production") + "production-front";
+        let own = prefix(&SHOP.edited("shop", name), "production") + "production-front";
         assert!(
             own.len() <= 32 && own.starts_with(char::is_lowercase) && !own.starts_with("internal-"),
             "{own}"
@@ -207,7 +208,7 @@ fn unique_names_fit_into_aws_and_leave_the_secrets_in_place() {
         let text = rendered(SHOP, "staging", name);
         assert!(text.contains("[\"shop-\", var.name_prefix") && !text.contains("[var.name_prefix"), "{text}");
     }
-    let plain = SHOP.replace("  unique-names: true\n", "");
+    let plain = SHOP.edited("  unique-names: true\n", "");
     assert_eq!([prefix(&plain, "staging"), prefix(&plain, "internal")], ["", "shop-"]);
     assert_eq!(rendered(&plain, "staging", "setup.tf"), rendered(SHOP, "staging", "setup.tf"));
 }

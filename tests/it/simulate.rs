@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cli::{Ran, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 
 fn simulate(text: &str, more: &[&str]) -> Ran {
@@ -111,7 +112,7 @@ fn only_the_hardened_example_survives_a_zone_failure() {
 #[test]
 fn loss_that_depends_on_the_database_zone_is_uncertain() {
     // Without a standby, the database may be in any of its three zones.
-    let text = HARDENED.replace("    standby: true\n", "");
+    let text = HARDENED.edited("    standby: true\n", "");
     let (code, left) = json(&text, &["--fail", "us-west-2c"]);
     assert_eq!(code, Some(5));
     let lost = left["lost"].as_array().unwrap();
@@ -146,7 +147,7 @@ fn the_search_names_the_smallest_failures() {
 
 #[test]
 fn topology_errors_produce_a_note() {
-    let wrong = HARDENED.replace("\nallow:\n", "\nallow:\n  host-bitz: Why\n");
+    let wrong = HARDENED.edited("\nallow:\n", "\nallow:\n  host-bitz: Why\n");
     for arguments in [&[][..], &["--fail", "mgmt-host-1"]] {
         let (good, ran) = (simulate(HARDENED, arguments), simulate(&wrong, arguments));
         assert_eq!((ran.code, &ran.out), (good.code, &good.out));
@@ -210,7 +211,7 @@ fn survivors_that_may_lose_their_active_member_fail_over() {
 
 #[test]
 fn logins_are_lost_with_the_last_node_of_the_bastion() {
-    let text = PATRONI.replace("monitor: {", "monitor: {count: 2, bastion: true, ");
+    let text = PATRONI.edited("monitor: {", "monitor: {count: 2, bastion: true, ");
     let one = simulate(&text, &["--fail", "monitor-1"]);
     assert!(one.code == Some(0) && unwrapped(&one.out).contains("log in through monitor-2"), "{one:?}");
     let both = simulate(&text, &["--fail", "monitor-1,monitor-2"]).out;

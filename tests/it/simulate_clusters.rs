@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::support::cli::{Ran, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 
 /// A site with Patroni on three servers. The proxies run on `PROXIES`, and Patroni has `SETTINGS`.
@@ -106,10 +107,10 @@ fn a_client_without_a_proxy_depends_on_the_first_address() {
     // Only containers use `sql`, so it has no records in DNS.
     assert_eq!(answer(&text, "--fail b")["partly-lost"], json!([{"kind": "load-balancer", "name": "sites"}]));
 
-    let alone = text.replace("listen: 3000,", "listen: 3000, placement: c,");
+    let alone = text.edited("listen: 3000,", "listen: 3000, placement: c,");
     assert_eq!(lost(&alone, "--fail a"), "app, sites:443 forum.example.com");
     assert_eq!(lost(&alone, "--fail b"), "");
-    let written = text.replace("listen: 3000,", "listen: 3000, extra-hosts: 'sql:10.1.0.2',");
+    let written = text.edited("listen: 3000,", "listen: 3000, extra-hosts: 'sql:10.1.0.2',");
     assert_eq!(lost(&written, "--fail b"), "app, sites:443 forum.example.com");
 }
 
@@ -144,7 +145,7 @@ services:
 
 #[test]
 fn a_client_of_a_lost_listener_is_asked_whether_it_requires_it() {
-    let text = forum("all", STRICT).replace(", requires: sql", "");
+    let text = forum("all", STRICT).edited(", requires: sql", "");
     let ran = run(&text, "simulate --fail store");
     assert!(ran.out.contains("if app cannot work without sql, add `requires: sql`"), "{}", ran.out);
 }
@@ -159,7 +160,7 @@ services:
 ",
     );
     assert_eq!(lost(&text, "--fail a"), "");
-    let apart = text.replace("b: 10.1.0.2", "b: 192.168.0.2");
+    let apart = text.edited("b: 10.1.0.2", "b: 192.168.0.2");
     assert_eq!(lost(&apart, "--fail a"), "hub?, hub:7001?");
     let smallest = &answer(&apart, "--budget 1000")["smallest"][0];
     assert!(smallest["of-all"].to_string().contains("\"name\":\"a\""), "{smallest}");
@@ -224,9 +225,9 @@ fn the_settings_of_patroni_decide_on_confirmed_writes() {
 
 #[test]
 fn a_version_that_loses_data_voids_the_promise_of_its_settings() {
-    let packaged = forum("all", STRICT).replace("unit: patroni", "unit: patroni\n    packages: patroni");
+    let packaged = forum("all", STRICT).edited("unit: patroni", "unit: patroni\n    packages: patroni");
     assert_eq!(answer(&packaged, "--isolate a")["durability"], "kept");
-    assert_eq!(answer(&packaged.replace("debian-13", "debian-12"), "--isolate a")["durability"], "unknown");
+    assert_eq!(answer(&packaged.edited("debian-13", "debian-12"), "--isolate a")["durability"], "unknown");
     for (tag, verdict) in [("v3.5.2", "at-risk"), ("v3.5.21", "kept")] {
         let text = with_services(&format!(
             "services: {{kv: {{image: 'quay.io/coreos/etcd:{tag}', product: etcd, placement: all}}}}\n"
@@ -387,10 +388,10 @@ fn a_wrong_partition_names_each_mistake() {
 
 #[test]
 fn a_host_has_a_zone_without_a_subnet() {
-    let text = forum("all", STRICT).replace("zone: north", "zone: east");
+    let text = forum("all", STRICT).edited("zone: north", "zone: east");
     assert_eq!(lost(&text, "--fail west"), "");
     assert_eq!(lost(&text, "--fail east"), "app, store, db, sites:443 forum.example.com, sql:6432");
-    let labelled = text.replace("listen: 3000,", "listen: 3000, environment: {RACK: '${{ zone }}'},");
+    let labelled = text.edited("listen: 3000,", "listen: 3000, environment: {RACK: '${{ zone }}'},");
     assert!(rendered(&labelled, "nodes/b/compose.yaml").contains("west"));
 
     let in_subnet = format!(
@@ -411,7 +412,7 @@ fn a_plan_counts_on_the_other_members_only_if_they_have_the_data() {
         (kafka.replace("COPIES", "3, KAFKA_MIN_INSYNC_REPLICAS: 2"), copied),
         (kafka.replace("COPIES", "1"), refused),
         (
-            kafka.replace(", KAFKA_DEFAULT_REPLICATION_FACTOR: COPIES", ""),
+            kafka.edited(", KAFKA_DEFAULT_REPLICATION_FACTOR: COPIES", ""),
             "may lack some of its data: each topic",
         ),
         (redis.replace("MASTER", "$(redis-cli -p 26379 sentinel get-master-addr-by-name main)"), copied),
@@ -419,7 +420,7 @@ fn a_plan_counts_on_the_other_members_only_if_they_have_the_data() {
         (redis.replace("MASTER", "10.1.0.1 6379"), refused),
     ] {
         let old = with_services(&format!("services:\n  {service}\n"));
-        let plan = plan(&old, &old.replace("[a, b, c]", "[a, b, d]"));
+        let plan = plan(&old, &old.edited("[a, b, c]", "[a, b, d]"));
         assert!(plan.contains(expected), "{plan}");
         assert_eq!(plan.contains(copied), expected == copied, "{plan}");
     }
@@ -438,8 +439,8 @@ fn plan(old: &str, new: &str) -> String {
 fn a_rolling_update_needs_as_many_members_as_a_failure_does() {
     let patroni = |nodes: &str| {
         forum("all", STRICT)
-            .replace("unit: patroni\n    placement: all", &format!("unit: patroni\n    placement: {nodes}"))
-            .replace("unit: patroni", "unit: patroni\n    environment: {RELEASE: first}")
+            .edited("unit: patroni\n    placement: all", &format!("unit: patroni\n    placement: {nodes}"))
+            .edited("unit: patroni", "unit: patroni\n    environment: {RELEASE: first}")
     };
     let kafka = |copies: &str| {
         with_services(&format!(
@@ -456,7 +457,7 @@ fn a_rolling_update_needs_as_many_members_as_a_failure_does() {
         (kafka("1"), no_copy, true),
         (kafka("3"), "all services stay available", true),
     ] {
-        let plan = plan(&old, &old.replace("RELEASE: first", "RELEASE: second"));
+        let plan = plan(&old, &old.edited("RELEASE: first", "RELEASE: second"));
         assert_eq!(plan.contains(sentence), is_expected, "{plan}");
     }
 }
@@ -476,7 +477,7 @@ services:
         [lost(&text, "--fail a"), lost(&text, "--isolate a"), lost(&text, "--fail b")],
         ["front", "front", ""]
     );
-    let remote = text.replace("placement: c,", "placement: d,");
+    let remote = text.edited("placement: c,", "placement: d,");
     assert_eq!(
         findings_of(&remote, "--fail a").1.lines().next(),
         Some("a has failed: some requests can fail")
@@ -501,7 +502,7 @@ fn a_cut_link_between_synchronous_members_interrupts_the_clients() {
 #[test]
 fn the_settings_can_be_in_a_source_file() {
     let folder = tempfile::tempdir().unwrap();
-    let text = forum("all", "").replace("config.yml: ''", "config.yml: {source: patroni.yml}");
+    let text = forum("all", "").edited("config.yml: ''", "config.yml: {source: patroni.yml}");
     fs::write(folder.path().join("topology.yaml"), text).unwrap();
     for (settings, expected) in
         [(None, "unknown"), (Some(STRICT), "kept"), (Some("bootstrap: {dcs: {ttl: 30}}"), "at-risk")]

@@ -4,6 +4,7 @@ use rancher_topology::change::resources::ResourceChanges;
 use rancher_topology::document::read;
 use rancher_topology::{load, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{Project, SITES_ON_AWS, has, private_sites_on_aws};
 
 const START: &str = "name: shop
@@ -87,11 +88,10 @@ fn mistakes_name_their_cause() {
     }
     let rule = "load-balancers: {sites: {listeners: {listen: 443/https, rules: {path: /a, forward: 80/http, clients: []}}}}";
     has(&findings(&format!("{START}{rule}")), "`clients` is empty");
-    let private = |keys| with_admin(keys).replace("health: /up", "health: /up, clients: office");
+    let private = |keys| with_admin(keys).edited("health: /up", "health: /up, clients: office");
     has(&findings(&private("domain: example.com/api")), "everyone reaches example.com/api");
     assert_eq!(findings(&private("domain: example.com/api, clients: office")), "");
-    let anywhere =
-        with_admin("domain: a.example.com, clients: office").replace("198.51.100.0/24", "internet");
+    let anywhere = with_admin("domain: a.example.com, clients: office").edited("198.51.100.0/24", "internet");
     has(&findings(&anywhere), "everyone would be a client");
 
     let project = Project::new(&with_admin("domain: a.example.com, maintenance: soon.html"));
@@ -126,12 +126,12 @@ load-balancers: {sites: {listeners: {listen: 443/https, certificate-secret: WILD
     );
     let api = &topology.services[2];
     assert!(api.starts_first());
-    assert_eq!(api.health.as_ref().unwrap().host.as_ref().unwrap().to_string(), "example.com");
+    assert_eq!(api.health.as_ref().unwrap().probe.host().unwrap().to_string(), "example.com");
 }
 
 #[test]
 fn plain_sites_need_no_certificate() {
-    let text = START.replace("example.com,", "wiki.lan, https: false,");
+    let text = START.edited("example.com,", "wiki.lan, https: false,");
     assert_eq!(findings(&text), "");
     let topology = load(&text).unwrap();
     assert!(topology.acme.is_none());
@@ -163,7 +163,7 @@ fn answers_know_the_clients_of_a_site() {
     assert_eq!(findings(&format!("{text}{claims}")), "");
     has(&findings(&(with_admin("domain: admin.example.com") + claims)), "assertion-fails");
     // A second rule leads everyone to the same port.
-    let open = text.replace("listen: 4000", "listen: 4000, publish: '4000:4000'")
+    let open = text.edited("listen: 4000", "listen: 4000, publish: '4000:4000'")
         + "load-balancers: {sites: {listeners: {listen: 443/https, rules: {host: b.example.com, forward: 4000/http}}}}\n";
     has(&Project::new(&open).run("reach t.yaml internet admin --port 4000"), "yes: ");
 }
@@ -211,7 +211,7 @@ fn a_plan_names_the_sites_that_close_or_become_public() {
         assert!(!expected.contains("will be") || !plan.contains("stay available"), "{plan}");
     }
     let with_api = with_admin("domain: example.com/api");
-    let project = Project::new(&with_api.replace("health: /up", "health: /up, maintenance: true"));
+    let project = Project::new(&with_api.edited("health: /up", "health: /up, maintenance: true"));
     project.write("old.yaml", &with_api);
     let plan = project.run("plan old.yaml t.yaml").split_whitespace().collect::<Vec<_>>().join(" ");
     has(&plan, "Other services stay open: example.com /api");
@@ -227,8 +227,8 @@ fn traffic_to_does_not_make_a_site_private() {
         ("'admin:9100'", ", publish: '9100:9100'", false),
     ] {
         let text = with_admin(&format!("domain: admin.example.com{keys}"))
-            .replace("listen: 4000", "listen: [4000, 9100]")
-            .replace("198.51.100.0/24", &format!("198.51.100.0/24, traffic-to: {server}"));
+            .edited("listen: 4000", "listen: [4000, 9100]")
+            .edited("198.51.100.0/24", &format!("198.51.100.0/24, traffic-to: {server}"));
         assert_eq!(
             findings(&text).matches("site-is-public").count(),
             usize::from(is_reported),
@@ -239,8 +239,7 @@ fn traffic_to_does_not_make_a_site_private() {
 
 #[test]
 fn the_proxy_uses_the_written_times_and_checks() {
-    let patient =
-        START.replace("/up", "{probe: {http: {port: 3000, path: /up}}, timeout: 25s, interval: 4s}");
+    let patient = START.edited("/up", "{probe: {http: {port: 3000, path: /up}}, timeout: 25s, interval: 4s}");
     has(&config(&patient), "timeout check 25000ms");
     has(&config(&patient), " inter 4000ms ");
     for (place, check, expected) in [
@@ -289,14 +288,14 @@ fn on_aws_a_rule_is_translated_or_refused() {
     let private = load(&private_sites_on_aws());
     assert!(private.unwrap().load_balancers[0].listeners[1].default_group().is_none());
 
-    let closed = load(&SITES_ON_AWS.replace("sticky: true", "maintenance: true")).unwrap();
+    let closed = load(&SITES_ON_AWS.edited("sticky: true", "maintenance: true")).unwrap();
     assert!(closed.load_balancers[0].listeners[1].default_group().is_none());
     let checked = format!(
         "{SITES_ON_AWS}load-balancers: {{sites: {{listeners: {{listen: 443/https, health-check: 'HTTP:9/up'}}}}}}"
     );
     has(&findings(&checked), "health-check-unanswered");
 
-    let serving = load(&SITES_ON_AWS.replace("maintenance: true", "maintenance: false")).unwrap();
+    let serving = load(&SITES_ON_AWS.edited("maintenance: true", "maintenance: false")).unwrap();
     has(&format!("{:?}", ResourceChanges::between(&serving, &topology).changes), "the status 503");
     for key in [
         "basic-auth: {team: {secret: A}}",
@@ -306,7 +305,7 @@ fn on_aws_a_rule_is_translated_or_refused() {
         "compress: true",
         "access-log: all",
     ] {
-        let found = findings(&SITES_ON_AWS.replace("sticky: true", key));
+        let found = findings(&SITES_ON_AWS.edited("sticky: true", key));
         has(&found, &format!("`{}` does not work on AWS", key.split(':').next().unwrap()));
     }
 }

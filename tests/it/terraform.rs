@@ -4,6 +4,7 @@ use std::path::Path;
 
 use rancher_topology::topology::Origin;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, terraform_tree, topology};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
 use crate::support::terraform_state::files;
@@ -89,7 +90,7 @@ fn the_script_runs_the_wiki_commands() {
 
 #[test]
 fn a_plain_network_has_no_terraform() {
-    let plain = ODD.replace("provider: aws", "provider: plain");
+    let plain = ODD.edited("provider: aws", "provider: plain");
     assert_eq!(files(&rendered(&plain).tree).count(), 0);
 }
 

@@ -5,9 +5,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 
 use proptest::prelude::*;
-use rancher_gen::tree::{
-    ConflictKind, File, Mode, Options, Tree, TreeError, check, diff, keep_source, source, write,
-};
+use rancher_gen::tree::{ConflictKind, File, Mode, Options, Tree, TreeError, check, diff, write};
 
 use crate::support::tree::{contents, on_disk, put, tree};
 
@@ -156,12 +154,7 @@ fn a_link_in_the_own_folder_is_refused() {
         fs::create_dir_all(link.parent().unwrap()).unwrap();
         symlink(other.join(target), &link).unwrap();
         let (new, before) = (tree(&[("a", "1")]), on_disk(&other));
-        for result in [
-            put(&new, &out).map(drop),
-            check(&new, &out, &|_, _| true).map(drop),
-            keep_source(&out, "name: x"),
-            source(&out).map(drop),
-        ] {
+        for result in [put(&new, &out).map(drop), check(&new, &out, &|_, _| true).map(drop)] {
             let Err(TreeError::Conflicts(conflicts)) = result else {
                 panic!("{}: {result:?}", link.display())
             };

@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 
 const FILE: &str = include_str!("../../examples/rented-servers/topology.yaml");
@@ -60,11 +61,11 @@ fn a_topology_that_cannot_run_in_a_trial_gets_the_reason() {
         (read("examples/rancher-rke2/topology.yaml"), "it has `kubernetes`"),
         (
             read("examples/shop/topology.yaml")
-                .replace("count: 2, first-address: 10.70.1.11", "count: 100, first-address: 10.70.1.101"),
+                .edited("count: 2, first-address: 10.70.1.11", "count: 100, first-address: 10.70.1.101"),
             "it has 101 nodes, and the limit is 100",
         ),
-        (FILE.replace("product: postgresql", "privileged: true"), "db is `privileged`"),
-        (FILE.replace("postgres:17.6", &digest), "has a digest"),
+        (FILE.edited("product: postgresql", "privileged: true"), "db is `privileged`"),
+        (FILE.edited("postgres:17.6", &digest), "has a digest"),
     ] {
         assert_says(&refusal(&file, "status --trial", None), words);
     }

@@ -4,6 +4,7 @@ use rancher_gen::output::{Selection, render};
 use rancher_gen::template::Templates;
 use serde_json::Value;
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{Project, has};
 
 const SITE: &str = "domain: a.example.com, health: /up";
@@ -57,8 +58,8 @@ fn a_site_gets_a_second_port_where_nothing_in_the_file_is_against_it() {
         ("", &rules("10000-29999"), [Some(true); 2]),
     ] {
         let single = file(&format!("{SITE}, placement: box, {keys}"), others);
-        let replicas = single.replace("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3");
-        let sites = [single, replicas].map(|text| rancher_topology::load(&text).unwrap().services.remove(0));
+        let replicas = single.edited("box: 203.0.113.17", "a: 10.0.0.2, b: 10.0.0.3");
+        let sites = [single, replicas].map(|text| rancher_topology::load(&text).unwrap().services[0].clone());
         assert_eq!(sites[1].starts_first(), expected[1].is_some(), "{keys} {others}");
         assert_eq!(sites.map(|site| Some(site.second_port?.alternates)), expected, "{keys} {others}");
     }
@@ -96,7 +97,7 @@ fn a_service_that_cannot_run_twice_is_refused() {
 
 /// Plans new tags. Returns the changed containers of each step with `+` for a stand-in, the interruptions and the doubts.
 fn release(old: &str, new: &str) -> String {
-    let project = Project::new(&new.replace("1.0.0", "1.1.0"));
+    let project = Project::new(&new.edited("1.0.0", "1.1.0"));
     project.write("old.yaml", old);
     let plan: Value = serde_json::from_str(&project.run("plan old.yaml t.yaml --format json")).unwrap();
     let each = |list: &Value, word: &dyn Fn(&Value) -> String| {
@@ -140,7 +141,7 @@ fn the_plan_has_the_turns_and_the_clients_that_notice() {
     }
     let site = file(SITE, "");
     has(&release(&site, &file(&client, "api: {image: 'api:2.0', listen: 80}")), "[api] [web+] down: ; []");
-    has(&release(&site, &site.replace("/up", "/ready")), "its health check changes too");
+    has(&release(&site, &site.edited("/up", "/ready")), "its health check changes too");
     has(&release(&site, &file(&format!("{SITE}, update: stop-first"), "")), "down: web");
 }
 

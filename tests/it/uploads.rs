@@ -1,6 +1,7 @@
 //! A site with a volume for uploads: the plan of its release, its replicas, and the owner of its volume.
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, without_docs};
 use crate::support::fixtures::haproxy::Project;
 
@@ -16,7 +17,7 @@ services:
 }
 
 fn release(keys: &str) -> String {
-    let project = Project::new(&site(keys).replace("1.0.0", "1.1.0"));
+    let project = Project::new(&site(keys).edited("1.0.0", "1.1.0"));
     project.write("old.yaml", &site(keys));
     project.run("plan old.yaml t.yaml")
 }

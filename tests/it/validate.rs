@@ -7,6 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::support::cli::{Ran, rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::fixtures::validate::{GOOD, REFUSED, WARNED, WRONG};
 
@@ -60,11 +61,8 @@ fn the_exit_code_reflects_the_worst_finding() {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn an_unchecked_lint_is_reported_and_exits_5() {
-    let unknown = HARDENED.replacen(
-        "engine: docker-1.10.3\n",
-        "engine: docker-1.10.3\n    instance-type: zz9.large\n",
-        1,
-    );
+    let unknown = HARDENED
+        .edited_once("engine: docker-1.10.3\n", "engine: docker-1.10.3\n    instance-type: zz9.large\n");
     let run = |format: &str, more: &[&str]| {
         let arguments = [&["validate", "-", "--format", format], more].concat();
         rancher_gen_fed(Path::new("."), &arguments, &unknown)
@@ -171,7 +169,7 @@ fn fixes_keep_comments_and_a_second_run_changes_nothing() {
         (ran.out.as_str(), ran.err.as_str()),
         ("link.yaml: no findings\n", "link.yaml: 1 finding fixed\n")
     );
-    let fixed = WARNED.replace("{unused-allow: \"An émigré 🦀 wants it\"}", "{}");
+    let fixed = WARNED.edited("{unused-allow: \"An émigré 🦀 wants it\"}", "{}");
     assert_eq!(fs::read_to_string(&file).unwrap(), fixed);
     assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o640);
     assert!(fs::symlink_metadata(folder.path().join("link.yaml")).unwrap().is_symlink());
@@ -186,7 +184,7 @@ fn fixes_keep_comments_and_a_second_run_changes_nothing() {
 
 #[test]
 fn fix_diff_reports_errors_that_prevent_resolving() {
-    let half = REFUSED.replace("subnets: {}", "subnets: {a: {cidr: 10.1.0.0/24}}");
+    let half = REFUSED.edited("subnets: {}", "subnets: {a: {cidr: 10.1.0.0/24}}");
     for (text, repaired, error) in
         [("name: [", 0, "error[yaml-syntax]"), (&half, 1, "error[subnet-outside-network]"), ("", 0, "error[")]
     {

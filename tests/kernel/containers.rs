@@ -6,6 +6,7 @@ use std::process::{Child, Stdio};
 
 use crate::support::cli::rancher_gen;
 use crate::support::compose::yaml;
+use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::containers::app;
@@ -79,7 +80,7 @@ fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)
             rancher_gen(&etc, &["audit", "t.yaml", "live.json", "--node", "n-1"]).out
         };
         assert_eq!(audit(&text), "live.json: the containers of n-1 match the topology\n");
-        let drift = audit(&text.replace("cap-add: NET_ADMIN,", "").replace("store:", "other:"));
+        let drift = audit(&text.edited("cap-add: NET_ADMIN,", "").edited("store:", "other:"));
         assert!(
             drift.contains("cap-add: NET_ADMIN, expected none") && drift.contains("expected other"),
             "{drift}"
@@ -130,7 +131,7 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
     let pull = "bash prepare.person.sh; docker rmi 127.0.0.1:5000/app:1; ! docker pull 127.0.0.1:5000/app:1";
     shell(pull);
 
-    let tree = rendered(&text.replace("user: deploy", "user: {secret: ROBOT}")).tree;
+    let tree = rendered(&text.edited("user: deploy", "user: {secret: ROBOT}")).tree;
     fs::write(etc.join("prepare.person.sh"), file(&tree, "nodes/n-1/prepare.person.sh")).unwrap();
     assert!(shell("! bash prepare.person.sh 2>&1").contains("the secret ROBOT has no value"));
     let refusal = shell("! ROBOT=mallory bash prepare.person.sh 2>&1");
@@ -139,9 +140,9 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
 
     // The registry stands in for ECR, and a function for the AWS CLI.
     let text = app("29", &format!("image: '{ECR}/app:1'"))
-        .replace("name: lan", "name: lan, provider: aws")
-        .replace("/24", "/24, zone: eu-west-1a")
-        .replace("count: 2", "count: 2, access: {ecr: true}");
+        .edited("name: lan", "name: lan, provider: aws")
+        .edited("/24", "/24, zone: eu-west-1a")
+        .edited("count: 2", "count: 2, access: {ecr: true}");
     let script = file(&rendered(&text).tree, "nodes/n-1/prepare.person.sh").replace(ECR, "127.0.0.1:5000");
     fs::write(etc.join("prepare.person.sh"), script).unwrap();
     run(program("shellcheck").arg(etc.join("prepare.person.sh")));

@@ -2,13 +2,14 @@
 
 use std::fs;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::tools::{feed, program, run};
 
 #[test]
 fn only_an_empty_disk_is_formatted() {
     let text = include_str!("../data/terraform/company.yaml").split("environments:").next().unwrap();
-    let tree = rendered(&text.replace("size: 100", "size: 1")).tree;
+    let tree = rendered(&text.edited("size: 100", "size: 1")).tree;
     let folder = tempfile::tempdir().unwrap();
     for name in ["disk.sh", "systemd/rancher-gen-disk.service"] {
         fs::write(

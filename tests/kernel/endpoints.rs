@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::endpoints::{DERIVED, has};
 use crate::support::netns::{BACK_ENDS, Namespace};
@@ -16,7 +17,7 @@ fn the_kernel_counts_each_protocol_at_its_rule() {
 s = socket.socket(socket.AF_INET, socket.SOCK_RAW, int(sys.argv[2]))
 s.bind((sys.argv[1], 0))
 s.sendto(bytes(24), ('10.0.1.10', 0))";
-    let text = DERIVED.replace("'edge:22'", "'edge:22', 'edge:gre', 'edge:ipip', 'edge:ah'");
+    let text = DERIVED.edited("'edge:22'", "'edge:22', 'edge:gre', 'edge:ipip', 'edge:ah'");
     let tree = rendered(&text).tree;
     for back_end in BACK_ENDS {
         let folder = tempfile::tempdir().unwrap();
@@ -65,6 +66,6 @@ s.sendto(bytes(24), ('10.0.1.10', 0))";
         };
         let same = audit(&text);
         assert_eq!(same.code, Some(0), "{same:?}");
-        has(&audit(&text.replace("115/ip", "ospf")).out, "gateway → edge ospf");
+        has(&audit(&text.edited("115/ip", "ospf")).out, "gateway → edge ospf");
     }
 }

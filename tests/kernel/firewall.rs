@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use rancher_gen::output::{Rendered, Selection, render};
 use rancher_gen::template::Templates;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, topology};
 use crate::support::fixtures::firewall::fleet;
 use crate::support::netns::Namespace;
@@ -104,8 +105,8 @@ fn a_set_of_five_thousand_addresses_loads() {
         );
     }
     let text = fleet(1)
-        .replace("10.0.1.7", "10.0.200.7")
-        .replace("\nsecurity-groups:", &format!("{pools}\nsecurity-groups:"));
+        .edited("10.0.1.7", "10.0.200.7")
+        .edited("\nsecurity-groups:", &format!("{pools}\nsecurity-groups:"));
     let tree = firewall(&text);
     let set = file(&tree.tree, "cluster/iptables/rgen-members.ipset");
     assert_eq!(set.matches("\nadd ").count(), 5_001);
@@ -167,7 +168,7 @@ fn a_purpose_with_special_characters_round_trips() {
     let text = (fleet(300)
         + &rules
         + &format!("      - {{port: 99/tcp, from: self, purpose: {}}}\n", "🦀".repeat(50)))
-        .replace("members", &long);
+        .edited("members", &long);
     let tree = firewall(&text);
     let namespace = Namespace::new("purposes");
     load_sets(&namespace, &tree);
@@ -175,7 +176,7 @@ fn a_purpose_with_special_characters_round_trips() {
         let rules = file(&tree.tree, &format!("nodes/node-1/iptables/rules.{family}"));
         feed(namespace.command(program).arg("--test"), rules);
         feed(namespace.command(program).arg("--noflush"), rules);
-        let saved = run(namespace.command(&program.replace("restore", "save")).args(["-t", "mangle"]));
+        let saved = run(namespace.command(&program.edited("restore", "save")).args(["-t", "mangle"]));
         let found = comments(&saved);
         let own: Vec<&String> = found.iter().filter(|comment| purposes.contains(comment)).collect();
         assert_eq!(own, purposes.iter().collect::<Vec<_>>(), "{program}\n{saved}");

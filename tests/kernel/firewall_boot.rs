@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::support::edit::Edit as _;
 use crate::support::lab::{Lab, script, with_peers};
 use crate::support::netns::BackEnd;
 use crate::support::tools::run;
@@ -81,7 +82,7 @@ fn the_guard_finishes_a_failed_rollback_and_never_loads_unconfirmed_rules() {
     let lab = Lab::new(BackEnd::Nft);
     lab.done(&["load"]);
     let confirmed = lab.loaded();
-    lab.render(&with_peers(12).replace("fd00:113::/64", "fd00:114::/64"));
+    lab.render(&with_peers(12).edited("fd00:113::/64", "fd00:114::/64"));
     lab.done(&["load", "--way-back", "600"]);
     fail(&lab, "way-back", "exit 1");
     assert_ne!(lab.loaded(), confirmed);

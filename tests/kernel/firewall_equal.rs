@@ -7,12 +7,14 @@ use rancher_gen::output::{Selection, render};
 use rancher_gen::read::{ip_address, ipset, iptables};
 use rancher_gen::template::Templates;
 use rancher_topology::flow::FlowGraph;
-use rancher_topology::netfilter::{Comparison, Difference, HostFacts, Kind};
+use rancher_topology::netfilter::{Comparison, Difference, HostFacts};
 use rancher_topology::packet::Family;
 use rancher_topology::policy::{HostPolicy, SecurityPolicy, host_policies};
+use rancher_topology::scalar::DifferenceKind;
 use rancher_topology::topology::NodeId;
 use rancher_topology::{Topology, netfilter};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, topology};
 use crate::support::lab::with_peers;
 use crate::support::netns::{BACK_ENDS, BackEnd, Namespace};
@@ -102,15 +104,15 @@ impl Host {
         let facts = HostFacts::of_interfaces(interfaces, sets.sets);
         let mut compared = Comparison::of(&rules, &facts, &inbound, &admission.space, &admission.admitted());
         let mut all = Vec::new();
-        for kind in Kind::ALL {
+        for kind in DifferenceKind::ALL {
             let (differences, whole) = compared.differences(kind);
             assert!(whole);
             for difference in &differences {
                 let trace = netfilter::Tracer::new(&rules, &facts).follow(&difference.example);
                 let verdict = match kind {
-                    Kind::Admits => netfilter::Verdict::Admitted,
-                    Kind::Refuses => netfilter::Verdict::Refused,
-                    Kind::MayAdmit | Kind::MayRefuse => netfilter::Verdict::Possible,
+                    DifferenceKind::Admits => netfilter::Verdict::Admitted,
+                    DifferenceKind::Refuses => netfilter::Verdict::Refused,
+                    DifferenceKind::MayAdmit | DifferenceKind::MayRefuse => netfilter::Verdict::Possible,
                 };
                 assert_eq!(trace.verdict, verdict, "{difference:?} {trace:?}");
             }
@@ -167,7 +169,7 @@ fn the_firewall_of_a_new_topology_matches_its_policy() {
 
 #[test]
 fn the_firewall_with_routed_containers_and_two_interfaces_matches_its_policy() {
-    let text = HARDENED.replace(
+    let text = HARDENED.edited(
         "    engine: docker-1.10.3\n    groups: server-nodes\n",
         "    engine: docker-1.10.3\n    groups: server-nodes\n    interfaces: [eth0, eth1]\n    routed: [172.22.0.0/16]\n",
     );
@@ -177,7 +179,7 @@ fn the_firewall_with_routed_containers_and_two_interfaces_matches_its_policy() {
 
 #[test]
 fn the_firewall_without_named_interfaces_matches_its_policy() {
-    is_equal_on(&HARDENED.replace("provider: aws", "provider: plain"), &[0]);
+    is_equal_on(&HARDENED.edited("provider: aws", "provider: plain"), &[0]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The firewall of a machine whose interfaces the topology does not name.
 
+use crate::support::edit::Edit as _;
 use crate::support::lab::{Lab, document, plain, script};
 use crate::support::netns::{BACK_ENDS, BackEnd, answered};
 use crate::support::tools::run;
@@ -38,7 +39,7 @@ fn the_firewall_works_with_any_interface_name() {
 /// Debian and Ubuntu name the interface after the instance type.
 #[test]
 fn on_aws_the_firewall_covers_each_instance_type_and_no_tunnel() {
-    let on_aws = document().replace("os: centos-7", "os: debian-12");
+    let on_aws = document().edited("os: centos-7", "os: debian-12");
     for (at, interface) in ["ens5", "ens34", "enp39s0", "enX0", "eth0"].into_iter().enumerate() {
         let lab = Lab::with_interface(BACK_ENDS[at % 2], interface, &on_aws);
         lab.node.cable("vpn0", &lab.stranger, "vpn0");
@@ -90,7 +91,7 @@ fn without_network(document: &str, interface: bool) -> Lab {
 
 #[test]
 fn the_rules_cover_an_address_that_appears_late_at_boot() {
-    let named = plain().replace("    groups: server", "    interfaces: eth0\n    groups: server");
+    let named = plain().edited("    groups: server", "    interfaces: eth0\n    groups: server");
     for (document, interface) in [(&plain(), true), (&named, true), (&named, false)] {
         let lab = without_network(document, interface);
         // In a manual run, a missing address more likely means that the folder belongs to another node.
@@ -127,7 +128,7 @@ fn docker_starts_if_the_address_never_appears() {
 
 #[test]
 fn a_late_address_on_an_uncovered_interface_keeps_docker_from_starting() {
-    let named = plain().replace("    groups: server", "    interfaces: eth0\n    groups: server");
+    let named = plain().edited("    groups: server", "    interfaces: eth0\n    groups: server");
     let lab = without_network(&named, true);
     lab.node.ip("link add other0 type bridge");
     let words = format!("#!/bin/bash\nexec ip address replace {NODE}/16 dev other0\n");
@@ -180,7 +181,7 @@ fn check_warns_that_tunnel_clients_will_be_blocked() {
     let stderr = lab.done(&["check"]);
     assert!(stderr.contains("clients that come through wg0 need a rule too"), "{stderr}");
     lab.render(
-        &plain().replace("    groups: server-nodes\n", "    groups: server-nodes\n    interfaces: eth0\n"),
+        &plain().edited("    groups: server-nodes\n", "    groups: server-nodes\n    interfaces: eth0\n"),
     );
     assert_eq!(lab.done(&["check"]), "");
 }
@@ -189,7 +190,7 @@ fn check_warns_that_tunnel_clients_will_be_blocked() {
 #[test]
 fn guests_on_a_bridge_to_the_network_are_left_alone() {
     for (at, document) in
-        [plain(), plain().replace("    groups: server", "    interfaces: br0\n    groups: server")]
+        [plain(), plain().edited("    groups: server", "    interfaces: br0\n    groups: server")]
             .into_iter()
             .enumerate()
     {

@@ -1,5 +1,6 @@
 //! A node whose IPv6 route comes from router advertisements keeps it when Docker turns on forwarding.
 
+use crate::support::edit::Edit as _;
 use crate::support::lab::Lab;
 use crate::support::netns::BackEnd;
 use crate::support::tools::run;
@@ -66,7 +67,7 @@ fn other_nodes_keep_their_setting() {
     assert_eq!(accept_ra(&lab, "eth0"), "0");
 
     lab.node.set("ipv6.conf.eth0.accept_ra", "1");
-    lab.render(&FILE.replace("ipv6: true", ""));
+    lab.render(&FILE.edited("ipv6: true", ""));
     lab.done(&["load"]);
     assert_eq!(accept_ra(&lab, "eth0"), "1", "no bridge has IPv6");
 }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
+use crate::support::edit::Edit as _;
 use crate::support::lab::{Lab, document, script, with_peers};
 use crate::support::netns::{BACK_ENDS, BackEnd};
 use crate::support::tools::{program, run};
@@ -67,7 +68,7 @@ fn a_wrong_interface_or_address_is_refused_before_anything_is_loaded() {
     let with = |pool: &str| {
         lab.render(
             &document()
-                .replace("    groups: server-nodes\n", &format!("    groups: server-nodes\n    {pool}\n")),
+                .edited("    groups: server-nodes\n", &format!("    groups: server-nodes\n    {pool}\n")),
         );
     };
     let refused_by = |commands: &[&[&str]], why: &str| {
@@ -146,7 +147,7 @@ fn a_repair_brings_back_the_last_intended_rules() {
         assert_eq!(lab.loaded(), first);
 
         // New files do not count until they are loaded, and no longer after their rollback.
-        lab.render(&with_peers(9).replace("purpose: redis", "purpose: another"));
+        lab.render(&with_peers(9).edited("purpose: redis", "purpose: another"));
         lab.done(&["load", "--way-back", "20"]);
         lab.done(&["way-back"]);
         assert_eq!(lab.done(&["repair"]), "");
@@ -169,7 +170,7 @@ fn unconfirmed_rules_are_rolled_back() {
         lab.done(&["load"]);
         let before = lab.loaded();
 
-        lab.render(&with_peers(9).replace("purpose: redis", "purpose: another"));
+        lab.render(&with_peers(9).edited("purpose: redis", "purpose: another"));
         let messages = lab.done(&["load", "--way-back", "3"]);
         assert!(messages.contains("are restored in 3 s unless you confirm"), "{messages}");
         let new = lab.loaded();
@@ -296,7 +297,7 @@ fn a_failed_load_restores_the_previous_rules() {
         // The IPv6 rules fail after the sets and the IPv4 rules have been loaded.
         lab.render(&with_peers(30));
         let rules = fs::read_to_string(lab.rendered("rules.v6")).unwrap();
-        fs::write(lab.rendered("rules.v6"), rules.replace("-j DROP", "-j NO-SUCH-CHAIN")).unwrap();
+        fs::write(lab.rendered("rules.v6"), rules.edited("-j DROP", "-j NO-SUCH-CHAIN")).unwrap();
         for words in [&["load"][..], &["load", "--way-back", "60"], &["start"]] {
             let messages = lab.refused(words);
             assert!(messages.contains("restoring the previous rules"), "{messages}");
@@ -342,7 +343,7 @@ fn check_finds_invalid_rules_and_changes_nothing() {
         assert_eq!(lab.loaded(), before);
         let rules = lab.rendered("rules.v4");
         let text = fs::read_to_string(&rules).unwrap();
-        fs::write(&rules, text.replace("--dport", "--dprt")).unwrap();
+        fs::write(&rules, text.edited("--dport", "--dprt")).unwrap();
         lab.refused(&["check"]);
         assert_eq!(lab.loaded(), before);
     }

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use fastrand::Rng;
 
+use crate::support::edit::Edit as _;
 use crate::support::kernel::{Case, Interface, Judge};
 use crate::support::lab::{Lab, plain, with_peers};
 use crate::support::netns::{BACK_ENDS, BackEnd, Namespace, answered};
@@ -169,7 +170,7 @@ fn open_ends_with_the_next_load_and_is_never_a_rollback_target() {
         lab.render(&with_peers(12));
         lab.done(&["load"]);
         let old = lab.loaded();
-        lab.render(&with_peers(30).replace("purpose: redis", "purpose: another"));
+        lab.render(&with_peers(30).edited("purpose: redis", "purpose: another"));
         lab.done(&["open"]);
         assert_ne!(lab.loaded(), old);
         let status = lab.firewall(&["status"]);
@@ -191,7 +192,7 @@ fn open_ends_with_the_next_load_and_is_never_a_rollback_target() {
         // Neither invalid rules nor another node's folder open anything.
         let rules = lab.rendered("rules.v4");
         let text = std::fs::read_to_string(&rules).unwrap();
-        std::fs::write(&rules, text.replace("--dport", "--dprt")).unwrap();
+        std::fs::write(&rules, text.edited("--dport", "--dprt")).unwrap();
         assert!(lab.refused(&["open"]).contains("could not be added"));
         std::fs::write(&rules, text).unwrap();
         lab.node.ip("address del 172.22.1.210/16 dev eth0");
@@ -214,7 +215,7 @@ fn open_allows_only_the_union_on_an_external_bridge() {
         lab.dropped(everybody);
         let rule = |port: &str| {
             let line = format!("      - {{port: {port}, from: 172.22.1.99/32, purpose: new}}\n");
-            plain().replace("      - {port: 22/tcp", &(line + "      - {port: 22/tcp"))
+            plain().edited("      - {port: 22/tcp", &(line + "      - {port: 22/tcp"))
         };
         lab.render(&rule("9100/tcp"));
         lab.done(&["open"]);

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::lab::{Lab, document, plain, with_peers};
 use crate::support::netns::{BackEnd, answered, ask_for, exchange};
 use crate::support::tools::run;
@@ -91,7 +92,7 @@ fn direct_routing_to_a_container_is_blocked(back_end: BackEnd) {
 
     lab.render(
         &document()
-            .replace("    groups: server-nodes\n", "    groups: server-nodes\n    routed: 172.22.2.0/24\n"),
+            .edited("    groups: server-nodes\n", "    groups: server-nodes\n    routed: 172.22.2.0/24\n"),
     );
     lab.done(&["load"]);
     assert_eq!(answered(inside), "zookeeper saw 172.22.2.210", "its network is declared as routed");

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use rancher_gen::quote;
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{CLUSTER, Project, has};
 use crate::support::netns::{Namespace, exchange};
 use crate::support::tools::{feed, installed, program, run};
@@ -171,7 +172,7 @@ fn clients_reach_only_the_leader_through_reloads_and_failures() {
     let rules = run(two.net.command("iptables-save").arg("-c"));
     assert!(rules.lines().any(|rule| rule.contains("keepalived") && !rule.starts_with("[0:")), "{rules}");
     for (port, verdict) in [("--dport 5432", "matches the topology"), ("--dport 5433", "to 10.99.0.100")] {
-        project.write("saved", &rules.replace("--dport 5432", port));
+        project.write("saved", &rules.edited("--dport 5432", port));
         has(&project.run("audit t.yaml saved --node lb-2"), verdict);
     }
 
@@ -208,7 +209,7 @@ pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
     assert!(!ordinary.contains("filter"), "{ordinary}");
 
     let project =
-        Project::new(&CLUSTER.replace("unit: store,", "unit: store, active-passive: true,")).render();
+        Project::new(&CLUSTER.edited("unit: store,", "unit: store, active-passive: true,")).render();
     let switch = Namespace::new("switch");
     switch.ip("link add lan up type bridge");
     let [proxy, leader, client] = [("lb-1", 21), ("db-1", 11), ("client-1", 31)]
@@ -243,8 +244,8 @@ pub(crate) fn check_clients_of_vanished_leader(path: &OsString) {
 /// `install.sh` drains targets in both versions of HAProxy.
 #[test]
 fn a_target_leaves_and_returns() {
-    let text = CLUSTER.replace("unit: store,", "unit: store, active-passive: true,");
-    let project = Project::new(&text.replace("idle-timeout: 30m", "health-check-host: sql.test")).render();
+    let text = CLUSTER.edited("unit: store,", "unit: store, active-passive: true,");
+    let project = Project::new(&text.edited("idle-timeout: 30m", "health-check-host: sql.test")).render();
     let switch = Namespace::new("switch");
     switch.ip("link add lan up type bridge");
     let [one, two, db_1, db_2, client] =

@@ -11,6 +11,7 @@ mod support {
     pub mod changes;
     pub mod cli;
     pub mod compose;
+    pub mod edit;
     pub mod engine;
     pub mod examples;
     pub mod fixtures;

@@ -7,7 +7,8 @@ use rancher_gen::read;
 use rancher_topology::netfilter::TranslatedTo;
 use rancher_topology::netfilter::open::{Backend, OpenPort, Selection};
 use rancher_topology::packet;
-use rancher_topology::packet::{Intervals, number};
+use rancher_topology::packet::number;
+use rancher_topology::scalar::Intervals;
 
 use crate::support::cli::rancher_gen;
 use crate::support::engine::Engine;

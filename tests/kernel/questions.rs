@@ -5,6 +5,7 @@ mod mesh;
 use std::fs;
 use std::path::Path;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::machine::{Machine, Snapshot, rendered};
 use crate::support::tools::{program, run};
@@ -58,7 +59,7 @@ fn installed_node() -> Machine {
     let first = rendered(&format!("{SERVICES}{LEAVING}"), &OUTPUTS, None, &machine.out());
     let installation = perform(&machine, &format!("bash {}/install.sh", first.display()), 0);
     assert!(installation.succeeds, "{}", installation.output);
-    rendered(&SERVICES.replace("app:1", "app:2"), &OUTPUTS, None, &machine.out());
+    rendered(&SERVICES.edited("app:1", "app:2"), &OUTPUTS, None, &machine.out());
     machine
 }
 

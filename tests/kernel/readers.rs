@@ -6,8 +6,10 @@ use std::net::IpAddr;
 
 use rancher_gen::read::{ip_address, ipset, iptables};
 use rancher_topology::netfilter::{AddressSet, Dimension, Entry};
-use rancher_topology::packet::{Family, Intervals, number};
+use rancher_topology::packet::{Family, number};
+use rancher_topology::scalar::Intervals;
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::readers::rules;
 use crate::support::netns::{BACK_ENDS, BackEnd, Namespace};
 use crate::support::tools::{feed, run};
@@ -244,8 +246,8 @@ fn a_rule_set_is_the_same_however_it_is_printed() {
         let (start, end) = saved.rsplit_once("COMMIT\n").unwrap();
         let without_commit = format!("{start}{end}");
         let by_hand = RULES
-            .replace("-A INPUT -i lo -j ACCEPT\n", "")
-            .replace("-A guarded ! -s", "-6 -A INPUT -j DROP\n-I INPUT -i lo -j ACCEPT\n-A guarded -4 ! -s");
+            .edited("-A INPUT -i lo -j ACCEPT\n", "")
+            .edited("-A guarded ! -s", "-6 -A INPUT -j DROP\n-I INPUT -i lo -j ACCEPT\n-A guarded -4 ! -s");
         for (text, remarks) in [
             (counted, 0),
             (listed, 0),
@@ -265,8 +267,8 @@ fn a_rule_set_is_the_same_however_it_is_printed() {
         }
         // The other back end's rules apply too.
         let other = match back_end {
-            BackEnd::Nft => saved.replace(" (nf_tables)", ""),
-            BackEnd::Legacy => saved.replace(" on ", " (nf_tables) on "),
+            BackEnd::Nft => saved.edited(" (nf_tables)", ""),
+            BackEnd::Legacy => saved.edited(" on ", " (nf_tables) on "),
         };
         let read = iptables::read(&(other + &saved), None).unwrap();
         assert_eq!(read.notes.len(), 4, "{:?}", read.notes);

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use proptest::prelude::*;
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::{onto, rendered, without_docs};
 use crate::support::fixtures::containers::app;
@@ -37,7 +38,7 @@ impl Node {
             "run: 'serve ${{{{ secret A }}}}', environment: {{V: '{text}'}}, files: {{/etc/app.conf: '{text}'}}"
         );
         let _ = fs::remove_dir_all(self.machine.path("out"));
-        onto(&without_docs(&app("29", &keys).replace("docker-29", "none")).tree, &self.machine.path("out"));
+        onto(&without_docs(&app("29", &keys).edited("docker-29", "none")).tree, &self.machine.path("out"));
         fs::remove_dir_all(self.folder.join("iptables")).unwrap();
         fs::remove_file(self.folder.join("systemd/rancher-gen-firewall.service")).unwrap();
         let script = fs::read_to_string(self.folder.join("install.sh")).unwrap();

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::lab::script;
 use crate::support::machine::{Machine, deadly, killed, rendered};
@@ -161,8 +162,8 @@ fn a_project_is_taken_over_with_its_data_and_handed_back() {
 
     // A later edit needs no old data, and replaces the network with another one of the same range.
     let edited = NEW
-        .replace("24}}\nx-app", "24, ipv6: true}}\nx-app")
-        .replace("'8080:80'", "'8080:80', volumes: 'cache:/cache'");
+        .edited("24}}\nx-app", "24, ipv6: true}}\nx-app")
+        .edited("'8080:80'", "'8080:80', volumes: 'cache:/cache'");
     assert_says(&machine.done(&host.folder(&edited), &["--any-host"]), "docker network rm rancher-gen_shop_");
 
     // An installed service only gets a warning.

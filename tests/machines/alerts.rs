@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::shop::{MACHINES, PEOPLE};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
+use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 use crate::support::webhook::TOKEN;
 
@@ -62,7 +63,7 @@ fn a_destroyed_node_gives_one_message_and_one_at_its_return() {
     assert_says(last, "n-3: web is not healthy: it ended with exit code");
 
     // The test message needs every node on the new port.
-    cluster.deploy(&text.replace("alerts: {", "alerts: {port: 9910, reporters: n-2, "), "");
+    cluster.deploy(&text.edited("alerts: {", "alerts: {port: 9910, reporters: n-2, "), "");
     assert_says(&cluster.ends_with(0, "test-alert"), "n-2: the webhook has accepted a test message");
     assert!(hook.texts().contains(&message("TEST: alerts arrive here.")));
     cluster.watch(&all, 1);

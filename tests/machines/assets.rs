@@ -5,6 +5,7 @@ use std::fs::File;
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{installed, run};
 
 const STORE: &str = "/var/lib/rancher-gen/assets/web/site+assets";
@@ -107,8 +108,7 @@ fn all_replicas_get_the_new_files_first(system: System) {
     let Pair { cluster, .. } = lab(system, 2);
     cluster.deploy(&file(2, 1, "assets: /site/assets"), "");
     // The first node fails with the new version, so the second one is never installed.
-    let broken =
-        file(2, 2, "assets: /site/assets, entrypoint: [/busybox, 'false']").replace("always", "'no'");
+    let broken = file(2, 2, "assets: /site/assets, entrypoint: [/busybox, 'false']").edited("always", "'no'");
     cluster.deploy_fails(&broken, "", "web");
     assert_eq!(seen(&cluster, "n-2", "web"), "1 .hidden-1 css 1 2");
 

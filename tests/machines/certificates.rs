@@ -2,12 +2,13 @@
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 
 #[test]
 fn certificates_are_checked_installed_renewed_and_removed() {
     let pair = Pair::new(1);
     let run = |command: &str| pair.cluster.run("n-1", command);
-    let file = PAIR.replace("volumes:", "certificate: {folder: /tls, owner: 999}, volumes:")
+    let file = PAIR.edited("volumes:", "certificate: {folder: /tls, owner: 999}, volumes:")
         + "  idle: {placement: n-1, run: [sleep, infinity], certificate: {folder: /etc/idle/tls, owner: nobody}}\n";
     let install = pair.cluster.copy("n-1", &pair.render(&file)) + " --no-way-back";
     let with = |pki: &str| {

@@ -1,13 +1,14 @@
 //! The playbook starts no service without its data, unless the operator says so.
 
 use crate::pair::{PAIR, Pair};
+use crate::support::edit::Edit as _;
 
 #[test]
 fn data_is_found_whatever_happened_before() {
     let mut pair = Pair::new(2);
     pair.cluster.ansible = "ansible-oldest";
     let cluster = &pair.cluster;
-    let moved = PAIR.replace("db: {placement: n-1", "db: {placement: n-2");
+    let moved = PAIR.edited("db: {placement: n-1", "db: {placement: n-2");
     let question = "db moves from n-1 to n-2";
 
     // The released version recorded nothing.
@@ -33,7 +34,7 @@ fn data_is_found_whatever_happened_before() {
     // Nodes with new names keep their data.
     pair.cluster.ansible = "newest";
     let cluster = &pair.cluster;
-    let renamed = |topology: &str| topology.replace("{n: ", "{m: ").replace(": n-", ": m-");
+    let renamed = |topology: &str| topology.edited("{n: ", "{m: ").edited(": n-", ": m-");
     cluster.update(&pair.render(&renamed(&moved)), &[]);
     assert_eq!(cluster.run("n-2", "docker exec db cat /data/file"), "kept");
 

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use crate::support::cli::{assert_says, rancher_gen};
 use crate::support::cluster::{Cluster, People, System};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::tools::{feed, installed, run};
 use crate::support::visitor::get;
@@ -54,8 +55,7 @@ fn write_and_render(folder: &Path) {
     assert_eq!(rancher_gen(folder, &["init", "web.yaml"]).code, Some(0));
     let mut text = fs::read_to_string(folder.join("web.yaml")).unwrap();
     for (from, to) in EDITS {
-        assert!(text.contains(from), "{from}");
-        text = text.replace(from, to);
+        text = text.edited(from, to);
     }
     fs::write(folder.join("web.yaml"), text).unwrap();
     let ran = rancher_gen(folder, &["render", "web.yaml", "--out", "rendered"]);

@@ -1,6 +1,7 @@
 //! The first example in static mode, with real ZooKeeper, redis and spiped: the members find each other through the tunnels.
 
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::wait::eventually;
 
@@ -23,12 +24,12 @@ fn the_first_example_forms_its_cluster() {
         );
     }
     let document = HARDENED
-        .replace("os: centos-7", "os: debian-12\n    interfaces: eth0")
-        .replace("docker-1.10.3", "docker-20.10.24")
-        .replace("203.0.113.0/24", "172.22.9.0/24")
+        .edited("os: centos-7", "os: debian-12\n    interfaces: eth0")
+        .edited("docker-1.10.3", "docker-20.10.24")
+        .edited("203.0.113.0/24", "172.22.9.0/24")
         // The machines lack some capabilities, so Docker starts no privileged container there.
-        .replace("privileged: true", "privileged: false")
-        .replace("provider: aws", "provider: plain");
+        .edited("privileged: true", "privileged: false")
+        .edited("provider: aws", "provider: plain");
     std::fs::write(cluster.desk().join("secrets.env"), "CATTLE_DB_CATTLE_PASSWORD=a-long-password").unwrap();
     cluster.deploy(&document, "--mode static --secrets secrets.env");
 
@@ -51,7 +52,7 @@ fn the_first_example_forms_its_cluster() {
         modes(&cluster, &nodes[..2]) == ["Mode: follower", "Mode: leader"]
     });
     // The quorum cannot lose a second member.
-    let newer = document.replace("rancher/server:v1.1.4", "rancher/server:v1.1.3");
+    let newer = document.edited("rancher/server:v1.1.4", "rancher/server:v1.1.3");
     cluster.deploy_fails(
         &newer,
         "--skip mgmt-host-3",

@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 
 fn topology(services: &str) -> String {
     let head = PAIR.split_once("services:").unwrap().0;
@@ -29,7 +30,7 @@ fn a_job_waits_for_the_port_of_a_database_on_another_node() {
     command: [sh, -c, 'seq 50; echo \"the key is $KEY\"; redis-cli -h 10.50.1.11 incrby runs 700']}
 ",
     )
-    .replace("purpose: operator}", "purpose: operator}, {port: 6379/tcp, from: self, purpose: database}");
+    .edited("purpose: operator}", "purpose: operator}, {port: 6379/tcp, from: self, purpose: database}");
     std::fs::write(cluster.desk().join("secrets.env"), "KEY=correct-horse\n").unwrap();
     // The database finishes only after the deployment has said that it waits.
     cluster.write(&file);
@@ -79,7 +80,7 @@ load-balancers:
   front: {kind: haproxy, placement: n-1, targets: n-1, listeners: [{listen: 80/tcp, forward: 8002/tcp}, {listen: 81/tcp, forward: 8002/tcp}]}
 ",
     )
-    .replace("count: 2", "count: 1");
+    .edited("count: 2", "count: 1");
 
     // The package's own HAProxy has port 81, and the deployment replaces it.
     run(

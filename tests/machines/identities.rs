@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
+use crate::support::edit::Edit as _;
 use crate::support::tools::{program, run};
 
 const NODES: [&str; 2] = ["n-1", "n-2"];
@@ -70,7 +71,7 @@ fn a_rebuilt_image_is_a_version_that_rolls_back() {
     git("reset --soft HEAD~");
     build(&cluster, &NODES, "bad");
     let opened =
-        topology.replace("inbound: [", "inbound: [{port: 4242/tcp, from: 10.50.1.70/32, purpose: test}, ");
+        topology.edited("inbound: [", "inbound: [{port: 4242/tcp, from: 10.50.1.70/32, purpose: test}, ");
     let printed = cluster.deploy_fails(&opened, "--rollback-on-failure --secrets new.env", "was rolled back");
     for part in [
         "checkout lacks the last deployed commit",
@@ -112,7 +113,7 @@ fn neither_a_name_nor_an_address_stands_for_a_cluster_or_its_data() {
     let starts =
         || NODES.map(|node| cluster.run(node, "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)"));
     let before = starts();
-    let blog = PAIR.replace("name: pair", "name: blog").replace("count: 2", "count: 1");
+    let blog = PAIR.edited("name: pair", "name: blog").edited("count: 2", "count: 1");
     cluster.deploy_fails(&blog, "--force", "The cluster pair runs on n-1");
     assert_says(&cluster.ends_with(1, "rollback --yes"), "no node runs the cluster blog");
 
@@ -125,13 +126,13 @@ fn neither_a_name_nor_an_address_stands_for_a_cluster_or_its_data() {
     cluster.run("n-1", "ip address add 10.50.1.21/24 dev eth0");
     cluster.run("n-2", "ip address flush dev eth0 && ip address add 10.50.1.22/24 dev eth0");
     cluster.operator.ip("route add unreachable 10.50.1.12");
-    let topology = topology.replace("10.50.1.11", "10.50.1.21").replace("name: pair", "name: shop");
+    let topology = topology.edited("10.50.1.11", "10.50.1.21").edited("name: pair", "name: shop");
     let printed = cluster.deploy(&topology, "");
     assert_says(&printed, "n-2: it is the machine that had the address 10.50.1.12, and keeps its data");
     assert!(!printed.contains("n-1@") && !printed.contains("n-2@"), "{printed}");
     assert_says(&cluster.deploy(&topology, ""), "nothing to do");
 
-    let mounting = topology.replace("after: migrate", "after: migrate, volumes: '/srv/site:/site:ro'");
+    let mounting = topology.edited("after: migrate", "after: migrate, volumes: '/srv/site:/site:ro'");
     cluster.deploy_fails(&mounting, "--force --format json", r#""option": "--accept missing-mount""#);
     cluster.run("n-1", "test ! -e /srv/site");
     assert_eq!(starts(), before);

@@ -6,6 +6,7 @@ use std::process::Command;
 use crate::mesh;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::netns::Namespace;
 use crate::support::tools::{installed, program, run};
@@ -153,15 +154,14 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     lab.assert_nodes(&all, "v1.34.3");
 
     // The upgrade has to repair this release.
-    let refused = TOPOLOGY.replace("example.com}", "example.com, values: {priorityClassName: refused}}");
+    let refused = TOPOLOGY.edited("example.com}", "example.com, values: {priorityClassName: refused}}");
     lab.0.deploy_fails(&refused, "", r#"the chart rancher has failed: Release "rancher" failed."#);
     assert_eq!(lab.kubectl("get helmchart rancher -o jsonpath={.spec.forceConflicts}"), "true");
 
     // New versions and a new token share one round of restarts.
     let worker = lab.kubectl("get pods -l app=worker -o name");
-    let printed = lab
-        .0
-        .deploy(&TOPOLOGY.replace("1.34.3", "1.34.4").replace("2.14.3", "2.14.4"), "--secrets second.env");
+    let printed =
+        lab.0.deploy(&TOPOLOGY.edited("1.34.3", "1.34.4").edited("2.14.3", "2.14.4"), "--secrets second.env");
     lab.assert_nodes(&all, "v1.34.4");
     assert_ne!(lab.kubectl("get pods -l app=worker -o name"), worker);
     assert_says(&lab.0.ends_with(0, "status"), "v1.34.4+rke2r1");
@@ -206,7 +206,7 @@ fn rented_servers_form_a_cluster_over_the_mesh_under_a_dns_name() {
     assert_says(&kubeconfig, "https://k8s.example.com:6443");
     // The lab has no DNS, so kubectl gets one of the name's addresses.
     let server = "https://203.0.113.12:6443\n    tls-server-name: k8s.example.com";
-    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.replace("https://k8s.example.com:6443", server))
+    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.edited("https://k8s.example.com:6443", server))
         .unwrap();
     assert!(!reaches(&lab.0.stranger, "203.0.113.12/6443"));
 

@@ -11,6 +11,7 @@ mod support {
     pub mod cli;
     pub mod cluster;
     pub mod cost;
+    pub mod edit;
     pub mod engine;
     pub mod examples;
     pub mod fixtures;

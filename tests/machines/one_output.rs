@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::support::cli::rancher_gen;
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::readme::one_output_block;
 use crate::support::netns::Namespace;
 use crate::support::tools::feed;
@@ -102,9 +103,9 @@ fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
         hosts.join(", ")
     );
     let topology = one_output_block("yaml file=shop.yaml", 0)
-        .replace("nodes:", &pool)
-        .replace("publish:", "placement: app, publish:")
-        .replace("unit:", "placement: app\n    unit:");
+        .edited("nodes:", &pool)
+        .edited("publish:", "placement: app, publish:")
+        .edited("unit:", "placement: app\n    unit:");
     let mut cluster = node_with("iptables", &topology);
     cluster.run(NODE, &in_folder(&format!("grep match-set iptables/rules.v4\n{SERVERS}")));
     cluster.stranger.address("eth0", "2001:db8::50/64");

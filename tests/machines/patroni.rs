@@ -12,6 +12,7 @@ use rancher_topology::rollout::{ActiveCheck, active_check};
 
 use crate::support::cli::{assert_says, lines_without_waits};
 use crate::support::cluster::{Cluster, People, System};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{top, topology};
 use crate::support::fixtures::processes;
 use crate::support::netns::Namespace;
@@ -58,8 +59,7 @@ impl Lab {
     fn edit(&self, old: &str, new: &str) {
         let file = self.cluster.desk().join("topology.yaml");
         let text = fs::read_to_string(&file).unwrap();
-        assert!(text.contains(old), "{old}");
-        fs::write(file, text.replacen(old, new, 1)).unwrap();
+        fs::write(file, text.edited_once(old, new)).unwrap();
     }
 
     fn deploy(&self) -> String {

@@ -2,6 +2,7 @@
 
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{onto, rendered};
 use crate::support::fixtures::processes::{topology, with_files};
 
@@ -138,7 +139,7 @@ fn a_package_starts_with_our_settings_and_gets_its_own_back() {
 #[test]
 fn only_a_change_restarts_or_reloads() {
     let site = Site::with_package(1);
-    let more = LEDGER.replace("placement: n-1", "placement: [n-1, n-2]");
+    let more = LEDGER.edited("placement: n-1", "placement: [n-1, n-2]");
     site.install(LEDGER);
     assert_says(&site.install(&more), "ledger is not restarted");
     site.run(&format!("echo LEDGER_TOKEN=new >/run/new && {INSTALL} --secrets /run/new"));
@@ -158,7 +159,7 @@ fn only_a_change_restarts_or_reloads() {
 fn an_interrupted_update_goes_on_and_a_broken_one_goes_back() {
     let site = Site::with_package(1);
     site.install(LEDGER);
-    site.copy("none", &LEDGER.replace("'one", "'broken"));
+    site.copy("none", &LEDGER.edited("'one", "'broken"));
     site.run(&format!(
         "sed 's/^    change_containers$/exit 9/' {INSTALL} >{INSTALL}.cut; ! bash {INSTALL}.cut"
     ));
@@ -239,7 +240,7 @@ fn the_playbook_moves_data_only_on_request_and_keeps_its_owner() {
     site.install(LEDGER);
     // The user of the package gets another number there.
     site.cluster.run("n-2", "useradd --system first && rm /usr/bin/docker");
-    site.copy("none", &LEDGER.replace("placement: n-1", "placement: n-2"));
+    site.copy("none", &LEDGER.edited("placement: n-1", "placement: n-2"));
     site.cluster.refused(site.folder.path(), &["--limit", "n-1,n-2"], "ledger moves from n-1 to n-2");
     site.cluster.update(site.folder.path(), &["--limit", "n-1,n-2", "-e", "move=ledger"]);
     assert_eq!(site.cluster.run("n-2", LOG), "start one n-1 high a b\nstart one n-2 high a b");

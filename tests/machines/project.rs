@@ -5,6 +5,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 
 use crate::pair::Pair;
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::tools::{installed, run};
 
 const IMAGE: &str = "mkdir /tmp/image && cd /tmp/image && install /dev/stdin busybox && tar -c . | docker import -c 'USER 33' - box:1";
@@ -119,13 +120,13 @@ services:
     };
 
     for version in ["first", "second"] {
-        cluster.deploy(&BEHIND_OWN_SERVER.replace("first", version), "");
+        cluster.deploy(&BEHIND_OWN_SERVER.edited("first", version), "");
         assert_eq!(visit("http://www.club.test/"), format!("{version} 10.50.1.99\n"));
         assert_eq!(visit("http://club.test:8080/"), "");
     }
 
     // A client that connects directly keeps the proxy's port.
-    cluster.deploy(&BEHIND_OWN_SERVER.replace("'n:80'", "['n:80', sites]"), "");
+    cluster.deploy(&BEHIND_OWN_SERVER.edited("'n:80'", "['n:80', sites]"), "");
     assert_eq!(visit("http://www.club.test/"), "first 10.50.1.99\n");
     cluster.run("n-1", "systemctl stop own-server");
     assert_eq!(visit("http://www.club.test:8080/"), "first 10.50.1.99\n");

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::shop::{MACHINES, PEOPLE};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{installed, run};
 use crate::support::wait::eventually;
 
@@ -77,7 +78,7 @@ fn the_firewall_and_the_data_outlast_accidents() {
         "ip link set eth0 mtu 1400 && echo net.ipv4.tcp_fin_timeout=41 >/etc/sysctl.d/99-own.conf",
     );
     cluster.operator.ip("link set eth0 mtu 1400");
-    let site = SITE.replace("hosts:", "sysctls: {net.ipv4.tcp_fin_timeout: 42}, hosts:");
+    let site = SITE.edited("hosts:", "sysctls: {net.ipv4.tcp_fin_timeout: 42}, hosts:");
     let printed = cluster.deploy(&site, "");
     assert_eq!(printed.matches("tcp_fin_timeout is 41").count(), 1, "{printed}");
     assert_eq!(
@@ -130,6 +131,6 @@ fn the_firewall_and_the_data_outlast_accidents() {
 #[test]
 fn the_newest_docker_waits_for_a_late_disk() {
     let mut cluster = machine(System::DebianUnstable);
-    cluster.deploy(&SITE.replace("debian-12, engine: docker-20.10.24", "debian-13, engine: docker-28"), "");
+    cluster.deploy(&SITE.edited("debian-12, engine: docker-20.10.24", "debian-13, engine: docker-28"), "");
     services_wait_for_a_late_disk(&mut cluster);
 }

@@ -2,6 +2,7 @@
 
 use crate::shop::{MACHINES, PEOPLE};
 use crate::support::cluster::Cluster;
+use crate::support::edit::Edit as _;
 
 const FILE: &str = "
 name: site
@@ -18,7 +19,7 @@ fn they_are_replaced_one_after_another_and_a_crash_stops_at_the_first() {
     let cluster = Cluster::new(&PEOPLE, &MACHINES[..1]);
     cluster.deploy(FILE, "");
     let since = cluster.run("n-1", "date +%s.%N");
-    cluster.deploy(&FILE.replace("'11'", "'12'"), "");
+    cluster.deploy(&FILE.edited("'11'", "'12'"), "");
     let events = format!(
         "docker events --since {since} --until $(date +%s.%N) -f event=start -f event=die --format '{{{{.Action}}}} {{{{.Actor.Attributes.name}}}}' | xargs"
     );
@@ -26,7 +27,7 @@ fn they_are_replaced_one_after_another_and_a_crash_stops_at_the_first() {
 
     let second = || cluster.run("n-1", "docker inspect -f '{{.State.Pid}} {{.State.StartedAt}}' web_2");
     let before = second();
-    cluster.deploy_fails(&FILE.replace("'11'", "wrong"), "--rollback-on-failure", "web_1");
+    cluster.deploy_fails(&FILE.edited("'11'", "wrong"), "--rollback-on-failure", "web_1");
     assert_eq!(second(), before);
     cluster.run("n-1", "docker exec web_1 redis-cli config get hz | grep -x 12");
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::time::Duration;
 
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::visitor::{Visitor, get};
 use crate::support::wait::eventually;
@@ -37,8 +38,7 @@ impl Shop {
 
     #[track_caller]
     pub(crate) fn edit(&mut self, from: &str, to: &str) {
-        assert!(self.topology.contains(from), "{from}");
-        self.topology = self.topology.replace(from, to);
+        self.topology = self.topology.edited(from, to);
     }
 
     #[track_caller]

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::support::cli::{assert_says, lines_without_waits};
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::visitor::{Visitor, get};
 use crate::support::wait::eventually;
 
@@ -53,8 +54,8 @@ fn a_new_version_loses_none_of_fifty_requests_a_second() {
     cluster.run("data", "docker tag lab/servers:1 redis:8.2.1");
     cluster.offer("data", "restic");
     let topology = include_str!("../../examples/shop/topology.yaml")
-        .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
-        .replace("0 * * * *", "@yearly");
+        .edited("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
+        .edited("0 * * * *", "@yearly");
     fs::write(
         cluster.desk().join("secrets.env"),
         "DB_PASSWORD=a-long-password\nSECRET_KEY_BASE=a-long-key\nBACKUP_PASSWORD=a\nBACKUP_ACCESS_KEY_ID=b\nBACKUP_SECRET_ACCESS_KEY=c\n",

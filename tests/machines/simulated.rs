@@ -6,6 +6,7 @@ use rancher_gen::deploy::{Cluster, Options, Secrets, SimulatedNodes, Version};
 use serde_json::{Value, json};
 
 use crate::pair::{PAIR, Pair};
+use crate::support::edit::Edit as _;
 
 const DATABASE: &str =
     "db: {placement: n-1, image: 'lab/idle:1', stop-signal: SIGKILL, volumes: '/srv/db:/data'}";
@@ -86,12 +87,12 @@ fn simulated_nodes_get_the_plans_and_the_results_of_real_ones() {
     both.deploy(&[&first, DATABASE], plain, "", "unchanged");
     both.deploy(&[&second, MIGRATION, DATABASE], plain, "", "done");
 
-    let broken = second.replace("web:2", "web:broken");
+    let broken = second.edited("web:2", "web:broken");
     both.deploy(&[&broken, MIGRATION, DATABASE], plain, "", "failed");
     both.deploy(&[&second, MIGRATION, DATABASE], plain, "", "done");
 
     both.real.run("n-1", "touch /srv/db/row");
-    let moved = DATABASE.replace("n-1", "n-2");
+    let moved = DATABASE.edited("n-1", "n-2");
     both.deploy(&[&second, MIGRATION, &moved], plain, "", "refused");
     let mut moving = Options::default();
     moving.moves.push("db".to_owned());

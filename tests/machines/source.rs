@@ -7,6 +7,7 @@ use crate::shop::MACHINES;
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
+use crate::support::edit::Edit as _;
 
 /// It sets each kind of value that belongs to a build, because this machine and the nodes must compute the same one.
 const DOCKERFILE: &str = r#"FROM scratch AS app
@@ -77,7 +78,7 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     cluster.write_source("test.log", "ignored");
     assert_says(&release(cluster, &file, "1"), "nothing to do");
 
-    cluster.write_source("App.docker", &DOCKERFILE.replace("COPY version", "COPY absent"));
+    cluster.write_source("App.docker", &DOCKERFILE.edited("COPY version", "COPY absent"));
     let printed = cluster.deploy_fails(&file, "", "The image of migrate, web cannot be built: COPY failed");
     assert_says(&printed, "Step 1/");
     cluster.write_source("App.docker", DOCKERFILE);
@@ -95,7 +96,7 @@ fn a_release_is_built_once_and_only_its_new_layers_travel() {
     assert_says(&cluster.ends_with(0, "status --audit"), &format!("web n-2 build {build}"));
     assert_says(&cluster.ends_with(0, "history"), &format!("web build {build}"));
 
-    cluster.write_source("App.docker", &DOCKERFILE.replace("--retries", "--start-period=5s --retries"));
+    cluster.write_source("App.docker", &DOCKERFILE.edited("--retries", "--start-period=5s --retries"));
     assert_says(&cluster.deploy(&file, "--dry-run"), "replaces web (build ");
     cluster.write_source("App.docker", DOCKERFILE);
 
@@ -124,7 +125,7 @@ fn one_source_is_released_without_the_other() {
     let start_of_blog = || cluster.run("n-1", "docker inspect -f '{{.State.StartedAt}}' blog");
     let first_start = start_of_blog();
     cluster.write_source("version", "2");
-    let without_source = file.replace("n, build: {context: app", "n, build: {context: absent");
+    let without_source = file.edited("n, build: {context: app", "n, build: {context: absent");
     assert_says(&cluster.deploy(&without_source, "--only-build web"), "keeps the current image of blog");
     assert_runs(&cluster, "2");
     assert_eq!(start_of_blog(), first_start);
@@ -161,7 +162,7 @@ fn a_failed_release_is_rolled_back_and_its_image_is_removed() {
     release(&cluster, &file, "1");
     let images = || cluster.run("n-1", "docker images -q | sort -u");
     let before = images();
-    cluster.write_source("App.docker", &DOCKERFILE.replace("sleep", "false"));
+    cluster.write_source("App.docker", &DOCKERFILE.edited("sleep", "false"));
     cluster.deploy_fails(&file, "--rollback-on-failure", "and was rolled back");
     assert_runs(&cluster, "1");
     assert_eq!(images(), before);
@@ -182,14 +183,14 @@ backups: {to: /var/backups}";
     assert_runs(&cluster, "1");
     assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "11");
     assert_says(&cluster.ends_with(0, "history"), "restore of store done");
-    cluster.write(&file.replace("lab/idle", "lab/volume"));
+    cluster.write(&file.edited("lab/idle", "lab/volume"));
     assert_says(&cluster.ends_with(1, "restore store --yes"), "--accept other-image");
 }
 
 #[test]
 fn an_image_with_a_host_travels_through_its_registry() {
     let (Pair { mut cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
-    let file = file.replace("{build:", "{image: '10.50.1.71:5000/app', build:");
+    let file = file.edited("{build:", "{image: '10.50.1.71:5000/app', build:");
     for machine in [BUILDER, "n-1"] {
         cluster.trust_registry(machine, "10.50.1.71:5000");
     }
@@ -219,7 +220,7 @@ fn the_newest_docker_builds_for_both_image_stores() {
     assert_eq!(printed.matches("has received 1 of 2 layers").count(), 2, "{printed}");
 
     // The node names a layer that it lacks. Its store accepts the archive without that layer.
-    cluster.write_source("App.docker", &DOCKERFILE.replace("COPY busybox", "COPY busybox version"));
+    cluster.write_source("App.docker", &DOCKERFILE.edited("COPY busybox", "COPY busybox version"));
     cluster.deploy(&file, "--dry-run");
     let layers = cluster
         .run(BUILDER, "docker inspect -f '{{json .RootFS.Layers}}' $(docker images -q rancher-gen-build)");
@@ -243,7 +244,7 @@ fn the_newest_docker_gets_the_images_of_an_old_one() {
 #[test]
 fn a_server_without_docker_gets_it_before_its_image() {
     let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian13, 1);
-    release(&cluster, &file.replace("debian-12", "debian-13").replace("20.10.24", "26.1"), "1");
+    release(&cluster, &file.edited("debian-12", "debian-13").edited("20.10.24", "26.1"), "1");
 }
 
 const TOKEN: &str = "k3Jx9-made-up-qLm2v";
@@ -268,7 +269,7 @@ fn lab_with_secret(builder: System, keys: &str) -> (Cluster, String) {
     cluster.write_source("version", "1");
     fs::write(cluster.desk().join("secrets.env"), format!("NPM_TOKEN={TOKEN}\n")).unwrap();
     let keys = format!("secrets: [{{source: NPM_TOKEN, target: npm}}], {keys}");
-    (cluster, file.replace("args: [WORD=v]", &keys))
+    (cluster, file.edited("args: [WORD=v]", &keys))
 }
 
 #[test]
@@ -285,7 +286,7 @@ fn a_build_has_its_secret_and_its_commit_and_is_named_after_that() {
     cluster.variables.pop();
 
     // Only a failed build shows its output.
-    cluster.write_source("App.docker", &WITH_SECRET.replace(">/length", ">/length; exit 1"));
+    cluster.write_source("App.docker", &WITH_SECRET.edited(">/length", ">/length; exit 1"));
     let printed = cluster.deploy_fails(&file, "--secrets secrets.env", "***");
     assert!(!printed.contains(TOKEN), "{printed}");
     cluster.write_source("App.docker", WITH_SECRET);

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{onto, rendered, top};
 use crate::support::tools::installed;
 
@@ -64,14 +65,14 @@ fn the_commands_in_the_docs_install_and_update_a_cluster() {
     };
     let names = "docker ps --format '{{.Names}}' | sort | xargs";
 
-    let update = commands("nodes=").replace("n-1 n-2 n-3", "n-1 n-2");
+    let update = commands("nodes=").edited("n-1 n-2 n-3", "n-1 n-2");
     onto(&rendered(TOPOLOGY).tree, &folder.path().join("rendered"));
     run(&update);
     assert_eq!(cluster.run("n-1", names), "db web");
     assert_eq!(cluster.run("n-2", names), "web");
 
     // Another file, and the database moves with its data.
-    let new = TOPOLOGY.replace("text: hello", "text: welcome").replace("placement: n-1", "placement: n-2");
+    let new = TOPOLOGY.edited("text: hello", "text: welcome").edited("placement: n-1", "placement: n-2");
     onto(&rendered(&new).tree, &folder.path().join("rendered"));
     run(&commands("ssh root@n-1 docker stop db"));
     run(&update);

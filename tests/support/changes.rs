@@ -3,10 +3,9 @@
 use std::fs;
 
 use rancher_gen::read::iptables;
-use rancher_topology::netfilter::{
-    Change, Hook, HostFacts, InterfacePattern, Kind, Known, Packet, RuleSet, Target,
-};
-use rancher_topology::packet::{self, Field, Intervals, State, number};
+use rancher_topology::netfilter::{Change, Hook, HostFacts, Known, Packet, RuleSet, Target};
+use rancher_topology::packet::{self, Field, State, number};
+use rancher_topology::scalar::{DifferenceKind, InterfacePattern, Intervals};
 
 use super::cli::rancher_gen;
 use super::rule_sets::INTERFACES;
@@ -19,12 +18,12 @@ pub fn read(text: &str) -> RuleSet {
 }
 
 /// Returns the kinds of differences between two dumps, and whether more may be undetected.
-pub fn change(old: &str, new: &str) -> (Vec<Kind>, bool) {
+pub fn change(old: &str, new: &str) -> (Vec<DifferenceKind>, bool) {
     let facts = HostFacts::default();
     let (old, new) = (read(old), read(new));
     let mut change = Change::of((&old, &facts), (&new, &facts), Hook::Forward);
-    let kinds: Vec<Kind> =
-        Kind::ALL.into_iter().filter(|kind| !change.differences(*kind).0.is_empty()).collect();
+    let kinds: Vec<DifferenceKind> =
+        DifferenceKind::ALL.into_iter().filter(|kind| !change.differences(*kind).0.is_empty()).collect();
     assert!(!change.is_equal() || kinds.is_empty());
     (kinds, change.may_differ_unseen())
 }

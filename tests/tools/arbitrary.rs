@@ -7,6 +7,7 @@ use std::process::Command;
 use crate::support::arbitrary::draw;
 use crate::support::arbitrary::topology::document;
 use crate::support::compose::yaml;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, file, rendered};
 use crate::support::fixtures::arbitrary::{everything, loaded};
 use crate::support::tools::run;
@@ -55,8 +56,8 @@ fn every_rendered_file_parses() {
 #[test]
 fn a_unicode_noncharacter_renders_as_valid_yaml() {
     let text = HARDENED
-        .replace("because: These images", "because: \"These\\uFFFE images")
-        .replace("from the running server", "from the running server\"");
+        .edited("because: These images", "because: \"These\\uFFFE images")
+        .edited("from the running server", "from the running server\"");
     let tree = rendered(&text).tree;
     for name in ["nodes/mgmt-host-1/compose.cattle.yaml", "rancher/cattle/docker-compose.yml"] {
         assert_eq!(yaml(&[file(&tree, name)], None).len(), 1);

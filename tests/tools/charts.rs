@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::support::compose::yaml;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered};
 use crate::support::fixtures::terraform_edits::edited;
 use crate::support::tools::{installed, python, run};
@@ -51,8 +52,8 @@ fn tainted_nodes_get_no_pod_of_rancher() {
         let balancer = "  lb: {count: 2, first-address: 10.60.1.31, os: debian-13, engine: none}
 load-balancers: {front: {placement: lb, address: 10.60.1.101}}
 kubernetes:";
-        let text = PLAIN.replace("  servers: server", &format!("  servers: server\n  {keys}"));
-        let text = if keys.contains("front") { text.replace("kubernetes:", balancer) } else { text };
+        let text = PLAIN.edited("  servers: server", &format!("  servers: server\n  {keys}"));
+        let text = if keys.contains("front") { text.edited("kubernetes:", balancer) } else { text };
         assert_eq!(values(&text)["replicas"], replicas, "{keys}");
     }
 }

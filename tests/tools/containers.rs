@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::compose::{Generation, config, yaml};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, file, rendered};
 use crate::support::fixtures::containers::{app, findings, with};
 use crate::support::tools::against_schema;
@@ -34,7 +35,7 @@ fn forms_of_compose_render_the_same_and_fit_the_schema() {
 #[test]
 fn ranchers_files_get_the_options_of_format_1() {
     let with_keys = |keys: &str| {
-        HARDENED.replace(
+        HARDENED.edited(
             "\n  management_go-machine-service:\n",
             &format!("\n  management_go-machine-service:\n    {keys}\n"),
         )

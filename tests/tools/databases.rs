@@ -3,9 +3,10 @@
 use std::fs;
 use std::process::Command;
 
-use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::product::member_scripts;
 
 use crate::recordings::assert_recorded_state;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered, terraform_tree, without_docs};
 use crate::support::fixtures::audit_terraform::Audited;
 use crate::support::fixtures::databases::{SHOP, edited};
@@ -49,7 +50,7 @@ fn the_policies_for_many_users_stay_within_the_limit_of_iam() {
         let users = each(&|n| format!("user_{n}: {{password: {{secret: KEY_{n}}}}}, "));
         let variables = each(&|n| format!("V{n}: {{secret: KEY_{n}}}, "));
         let text = edited("users: {", &format!("users: {{{users}"))
-            .replace("{PGHOST", &format!("{{{variables}PGHOST"));
+            .edited("{PGHOST", &format!("{{{variables}PGHOST"));
         let rendered = rendered(&text);
         let state = Folder::new(&rendered.tree).applied(&[]);
         let policies: String = resources(&state, "aws_iam_role_policy")

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, rendered, terraform_tree, without_docs};
 use crate::support::fixtures::deploy::SITE;
 use crate::support::terraform::Folder;
@@ -42,7 +43,7 @@ fn the_policy_stays_within_the_limit_of_iam() {
         for number in 0..count {
             let _ = write!(variables, "V{number}: {{secret: SECRET_{number}}}, ");
         }
-        let rendered = rendered(&SITE.replace("environment: {", &format!("environment: {{{variables}")));
+        let rendered = rendered(&SITE.edited("environment: {", &format!("environment: {{{variables}")));
         let state = Folder::new(&rendered.tree).applied(&[]);
         let policy =
             resources(&state, "aws_iam_role_policy").next().unwrap()["values"]["policy"].as_str().unwrap();

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen_fed;
+use crate::support::edit::Edit as _;
 use crate::support::examples::rendered;
 use crate::support::fixtures::endpoints::{has, on_aws};
 
@@ -16,5 +17,5 @@ fn terraform_applies_the_rules_and_audit_reads_them_back() {
     let audit = |text: &str| rancher_gen_fed(folder.path(), &["audit", "-", "state.json"], text);
     let same = audit(&on_aws());
     assert_eq!(same.code, Some(0), "{same:?}");
-    assert_eq!(audit(&on_aws().replace("115/ip", "gre")).code, Some(1));
+    assert_eq!(audit(&on_aws().edited("115/ip", "gre")).code, Some(1));
 }

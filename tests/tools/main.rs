@@ -9,6 +9,7 @@ mod support {
     pub mod changes;
     pub mod cli;
     pub mod compose;
+    pub mod edit;
     pub mod examples;
     pub mod fixtures;
     pub mod packets;

@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 use crate::support::fixtures::plan::{SHOP, as_json};
 use crate::support::tools::{against_schema, program, run};
@@ -13,7 +14,7 @@ use crate::support::tools::{against_schema, program, run};
 fn json_matches_its_schema() {
     let folder = tempfile::tempdir().unwrap();
     let schema: Value = serde_json::from_str(&rancher_gen(folder.path(), &["schema", "plan"]).out).unwrap();
-    let moved = SHOP.replace("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
+    let moved = SHOP.edited("shop/db:1.0', placement: n-1", "shop/db:1.0', placement: n-2");
     for (old, new) in [(AS_WRITTEN, HARDENED), (SHOP, &moved), (SHOP, SHOP)] {
         assert_eq!(against_schema(&schema, &as_json(old, new)), 0);
     }
@@ -24,7 +25,7 @@ fn an_old_version_from_git_has_its_own_source_files() {
     let folder = tempfile::tempdir().unwrap();
     let (top, inner) = (folder.path(), folder.path().join("sites"));
     let with = |source: &str| {
-        SHOP.replace("proxy: {", &format!("proxy: {{files: {{/a.conf: {{source: {source}}}}}, "))
+        SHOP.edited("proxy: {", &format!("proxy: {{files: {{/a.conf: {{source: {source}}}}}, "))
     };
     fs::create_dir(&inner).unwrap();
     fs::write(top.join("common.conf"), "old").unwrap();
@@ -67,11 +68,8 @@ fn an_old_version_from_git_has_its_own_folders() {
     let project = top.path().join("sites");
     fs::create_dir_all(project.join("conf")).unwrap();
     fs::write(project.join("conf/main.conf"), "old").unwrap();
-    fs::write(
-        project.join("shop.yaml"),
-        SHOP.replace("proxy: {", "proxy: {files: {/conf: {source: conf}}, "),
-    )
-    .unwrap();
+    fs::write(project.join("shop.yaml"), SHOP.edited("proxy: {", "proxy: {files: {/conf: {source: conf}}, "))
+        .unwrap();
     for arguments in ["init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm first"] {
         run(program("git").args(arguments.split(' ')).current_dir(&top));
     }

@@ -8,6 +8,7 @@ use rancher_gen::tree::Tree;
 use serde_json::{Value, json};
 
 use crate::support::compose::yaml;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, rendered, without_docs};
 use crate::support::tools::{program, run};
 
@@ -22,8 +23,7 @@ fn exported(tree: &Tree, node: &str) -> BTreeMap<String, String> {
         fs::write(folder.path().join(name), text.replace(ETC, etc)).unwrap();
     }
     let secrets = file(tree, &format!("nodes/{node}/rancher/secrets.conf.example"));
-    fs::write(folder.path().join("secrets.conf"), secrets.replace("PASSWORD=\n", "PASSWORD=0a:0b\n"))
-        .unwrap();
+    fs::write(folder.path().join("secrets.conf"), secrets.edited("PASSWORD=\n", "PASSWORD=0a:0b\n")).unwrap();
     let script = ". \"$0/agent.conf\" && . \"$0/server.conf\" && exec env -0";
     let mut command = Command::new("sh");
     let output = run(command.env_clear().env("PATH", "/usr/bin:/bin").args(["-euc", script, etc]));
@@ -58,7 +58,7 @@ fn the_cluster_manager_finds_its_settings_in_the_files() {
     expected.insert("CATTLE_HA_PORT_ZK_QUORUM".into(), "2888".into());
     assert_eq!(exported(&without_docs(AS_WRITTEN).tree, "mgmt-host-2"), expected);
 
-    let changed = HARDENED.replace("2181:12181", "22181:12181").replace("count: 3 ", "count: 5 ").replace(
+    let changed = HARDENED.edited("2181:12181", "22181:12181").edited("count: 3 ", "count: 5 ").edited(
         "  registration-url: https://rancher.example.com",
         "  database-user: keeper\n  registration-url: https://rancher.example.com:8443",
     );
@@ -185,7 +185,7 @@ fn every_link_of_the_stack_leads_to_a_service_in_it() {
 
 #[test]
 fn per_node_values_are_omitted_from_the_stack_with_a_note() {
-    let changed = AS_WRITTEN.replace(
+    let changed = AS_WRITTEN.edited(
         "    environment: *proxy\n    labels: {io.rancher.container.agent.role: system}\n",
         "    environment: {PRICE: \"5$ ${a}\", PLACE: {node-index: mgmt-host}, TOKEN: {secret: PROXY_TOKEN}}\n    labels: {price: 5$}\n",
     );

@@ -5,13 +5,14 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::reach::OPEN_AND_SHUT;
 use crate::support::tools::against_schema;
 
 #[test]
 fn complete_matrix_groups_by_destination_and_shows_ports_without_a_listener() {
     let folder = tempfile::tempdir().unwrap();
-    let open = OPEN_AND_SHUT.replace("outbound: []", "outbound: [{port: any, to: 10.0.0.0/16}]");
+    let open = OPEN_AND_SHUT.edited("outbound: []", "outbound: [{port: any, to: 10.0.0.0/16}]");
     fs::write(folder.path().join("shut.yaml"), OPEN_AND_SHUT).unwrap();
     fs::write(folder.path().join("open.yaml"), open).unwrap();
     let matrix = |arguments: &[&str]| {

@@ -11,6 +11,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::fixtures::audit;
 use crate::support::fixtures::open_ports::plain;
@@ -86,8 +87,7 @@ impl Release {
                 std::os::unix::fs::symlink(entry.path(), folder.path().join(entry.file_name())).unwrap();
             }
             let text = fs::read_to_string(&file).unwrap();
-            assert!(text.contains(from), "{file}");
-            fs::write(folder.path().join("new.yaml"), text.replacen(from, to, 1)).unwrap();
+            fs::write(folder.path().join("new.yaml"), text.edited_once(from, to)).unwrap();
             fs::write(folder.path().join("old.yaml"), text).unwrap();
             for command in commands {
                 facts.extend(shape(&format!("{name}: {command}"), &json(program, folder.path(), command)));

@@ -1,6 +1,7 @@
 //! The commands for rule sets print text and JSON that matches its schema.
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::rule_sets::{RULES, folder};
 use crate::support::tools::against_schema;
 
@@ -58,8 +59,8 @@ Everything else is blocked.
 
 #[test]
 fn a_diff_shows_an_example_packet() {
-    let new = RULES.replace("-s 192.0.2.0/24", "-s 192.0.2.0/25");
-    let other_unknown = RULES.replace("--source-country DE", "--source-country FR");
+    let new = RULES.edited("-s 192.0.2.0/24", "-s 192.0.2.0/25");
+    let other_unknown = RULES.edited("--source-country DE", "--source-country FR");
     let geoip = "-A FORWARD -s 198.51.100.7/32 -p tcp -m geoip --source-country DE -j ";
     let opposite = RULES.replace(
         &format!("{geoip}ACCEPT\n"),

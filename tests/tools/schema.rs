@@ -4,6 +4,7 @@ use rancher_topology::document::{read, schema};
 use serde_json::{Value, json};
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 use crate::support::tools::{feed, python};
 
@@ -27,7 +28,7 @@ fn accepted(documents: &[Value]) -> Vec<bool> {
 fn the_schema_accepts_the_examples_and_rejects_a_typo() {
     let folder = tempfile::tempdir().unwrap();
     let starter = rancher_gen(folder.path(), &["init", "-"]).out;
-    let wrong = AS_WRITTEN.replace("count: 3 ", "cuont: 3 ");
+    let wrong = AS_WRITTEN.edited("count: 3 ", "cuont: 3 ");
     let documents = [AS_WRITTEN, HARDENED, &starter, &wrong].map(Value::from);
     assert_eq!(accepted(&documents), [true, true, true, false]);
     let printed: Value = serde_json::from_str(&rancher_gen(folder.path(), &["schema"]).out).unwrap();

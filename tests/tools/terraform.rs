@@ -14,6 +14,7 @@ use rancher_topology::topology::{Listener, LoadBalancerId, Origin, SubnetId};
 use serde_json::{Value, json};
 
 use crate::recordings::assert_recorded_state;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, rendered, terraform_tree, topology, without_docs};
 use crate::support::fixtures::audit_terraform::{EVERY_KIND, assert_no_drift};
 use crate::support::fixtures::terraform::{BARE, FLEET, ODD};
@@ -166,8 +167,7 @@ fn additions_change_no_other_resource(folder: &Folder) {
         // Duplicate rules are merged, so a second purpose changes only the description.
         (inbound, "    inbound:\n      - {port: 22/tcp, from: 0.0.0.0/0, purpose: rescue}\n", vec![]),
     ] {
-        assert!(AS_WRITTEN.contains(from), "{from}");
-        folder.put(&rendered(&AS_WRITTEN.replacen(from, to, 1)).tree);
+        folder.put(&rendered(&AS_WRITTEN.edited_once(from, to)).tree);
         let changes = folder.changes();
         let made: Vec<&str> = of_kind(&changes, "create");
         assert_eq!(made, created);
@@ -180,7 +180,7 @@ fn a_stopped_node_and_a_later_key_pair_replace_nothing(folder: &Folder) {
     let state = folder.path().join("terraform.tfstate");
     let running = std::fs::read_to_string(&state).unwrap();
     let stopped =
-        running.replace("\"associate_public_ip_address\": true", "\"associate_public_ip_address\": false");
+        running.edited("\"associate_public_ip_address\": true", "\"associate_public_ip_address\": false");
     assert_ne!(running, stopped);
     std::fs::write(&state, stopped).unwrap();
     run(&mut folder.terraform(&[("TF_VAR_key_pair", "operators")], "plan -detailed-exitcode"));
@@ -198,8 +198,8 @@ fn hostile_texts_come_back_as_they_were_written() {
             &format!("assumed: {yaml}}}"),
             1,
         )
-        .replace("title: Rancher management server nodes", &format!("title: {yaml}"))
-        .replace("title: External", &format!("title: {yaml} #"))
+        .edited("title: Rancher management server nodes", &format!("title: {yaml}"))
+        .edited("title: External", &format!("title: {yaml} #"))
         .replacen("title: Setup Rancher HA with AWS", &format!("title: {yaml}"), 1);
     let folder = Folder::new(&rendered(&text).tree);
     folder.check_format();

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::AS_WRITTEN;
 use crate::support::fixtures::tighten::{folder, run};
 use crate::support::tools::against_schema;
@@ -59,7 +60,7 @@ fn patch_applies_the_diff_of_an_absolute_path() {
     let (folder, elsewhere) = (folder(AS_WRITTEN), tempfile::tempdir().unwrap());
     let path = folder.path().join("cluster.yaml");
     let path = path.to_str().unwrap();
-    let text = AS_WRITTEN.replace("optional: true}", "optional: true, allow: {host-bits: There were some}}");
+    let text = AS_WRITTEN.edited("optional: true}", "optional: true, allow: {host-bits: There were some}}");
     for arguments in [&["tighten", path][..], &["validate", path, "--fix", "--diff"]] {
         fs::write(path, &text).unwrap();
         let ran = rancher_gen(elsewhere.path(), arguments);

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::Project;
 use crate::support::tools::{program, run};
 
@@ -116,7 +117,7 @@ fn a_crawler_pushes_no_rare_connection_out_of_the_record() {
 fn the_kernel_keeps_the_connections_of_a_service_that_is_not_installed_yet() {
     let node = Node::new();
     node.record(&["198.51.100.80,tcp:587".to_owned()]);
-    node.0.write("t.yaml", &SHOP.replace("  worker:", "  # worker:"));
+    node.0.write("t.yaml", &SHOP.edited("  worker:", "  # worker:"));
     node.0.run("render t.yaml --out r");
     node.traffic("collect");
     node.declare("");
@@ -138,7 +139,7 @@ fn an_installation_forgets_only_what_the_earlier_version_has_declared() {
     node.traffic("forget former");
     assert_eq!(node.entries(), ["internet:587"]);
 
-    node.0.write("t.yaml", &SHOP.replace("  worker:", "  # worker:"));
+    node.0.write("t.yaml", &SHOP.edited("  worker:", "  # worker:"));
     node.0.run("render t.yaml --out r");
     keep_list();
     node.declare("");
@@ -151,7 +152,7 @@ fn the_former_address_of_a_service_needs_no_entry() {
     let node = Node::new();
     node.record(&["SEARCH,tcp:7700".to_owned()]);
     node.traffic("collect");
-    node.0.write("t.yaml", &SHOP.replace("ENTRY", "").replace("  search:", "  # search:"));
+    node.0.write("t.yaml", &SHOP.replace("ENTRY", "").edited("  search:", "  # search:"));
     node.0.run("render t.yaml --out r");
     assert_eq!(node.entries(), [""; 0]);
 }
@@ -184,7 +185,7 @@ fn a_name_keeps_its_address_until_the_containers_change() {
 
     // At boot, Docker's default bridge does not exist yet.
     node.0.write("ip", "#!/bin/sh\n");
-    let edited = SHOP.replace("ENTRY", "db").replace("  web:", "  shop:")
+    let edited = SHOP.replace("ENTRY", "db").edited("  web:", "  shop:")
         + "network: {service-network: 10.200.0.0/16}\n";
     node.0.write("t.yaml", &edited);
     node.0.run("render t.yaml --out r");

@@ -1,6 +1,7 @@
 //! update.py against a stub of the AWS CLI, and the module of decisions that it shares with the playbook.
 
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, onto, rendered, top};
 use crate::support::fixtures::deploy::SITE;
 use crate::support::tools::{python, run};
@@ -32,7 +33,7 @@ fn the_decisions_pass_the_tables_of_rust() {
 
 #[test]
 fn a_service_runs_again_if_its_new_node_is_lost_during_the_copy() {
-    let (code, printed) = update(&SITE.replace("placement: n-1", "placement: n-2"), "lost --move db");
+    let (code, printed) = update(&SITE.edited("placement: n-1", "placement: n-2"), "lost --move db");
     assert_eq!(code, Some(1), "{printed}");
     assert_says(&printed, "n-2 failed: Systems Manager has lost the connection to the node");
     assert_says(printed.split_once("step n-2 receive").unwrap().1, "step n-1 --resume");

@@ -6,13 +6,14 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use crate::support::cli::{rancher_gen, rancher_gen_fed};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED};
 use crate::support::fixtures::validate::{GOOD, REFUSED, WARNED, WRONG};
 use crate::support::tools::{feed, installed, python};
 
 /// Validates topologies with all kinds of findings, and returns the parsed output.
 fn printed(format: &str) -> Vec<Value> {
-    let allowed = WARNED.replace("name: x #", "allow: {unused-allow: It waits}\nname: x #");
+    let allowed = WARNED.edited("name: x #", "allow: {unused-allow: It waits}\nname: x #");
     let texts = [GOOD, WARNED, WRONG, REFUSED, "", "name: [", AS_WRITTEN, HARDENED, &allowed];
     let print = |text: &&str| {
         let ran = rancher_gen_fed(Path::new("."), &["validate", "-", "--format", format], text);

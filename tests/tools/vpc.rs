@@ -2,11 +2,10 @@
 
 use std::fs;
 
-use rancher_gen::output::ssh::as_root;
 use serde_json::{Value, json};
 
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{rendered, topology};
+use crate::support::examples::rendered;
 use crate::support::fixtures::vpc::{ANSIBLE, DATABASE, NO_BASTION, NO_NAT, SESSIONS, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::resources;
@@ -119,10 +118,7 @@ fn the_playbook_and_printed_commands_go_through_the_bastion() {
             .current_dir(folder.path().join("out/ansible")));
         let host: Value = serde_json::from_str(&host).unwrap();
         assert_eq!(host["ansible_ssh_common_args"], format!("-o ProxyJump={jump}"));
-        let topology = topology(text);
-        assert_eq!(
-            as_root(&topology, topology.node_named("web-1").unwrap()),
-            format!("ssh -J {jump} {login}")
-        );
+        let runbook = fs::read_to_string(folder.path().join("out/docs/runbook.md")).unwrap();
+        assert!(runbook.contains(&format!("ssh -J {jump} {login}")), "{runbook}");
     }
 }

@@ -2,7 +2,7 @@
 
 use rancher_topology::change::DataRisk;
 use rancher_topology::failure::{Simulation, Thing};
-use rancher_topology::rollout::planning::member_commands;
+use rancher_topology::product::member_commands;
 use rancher_topology::rollout::{Interruption, Plan, Reason};
 use rancher_topology::topology::{NodeId, Topology};
 
@@ -97,7 +97,7 @@ pub(crate) fn reason(
 fn mismatch(old: &Topology, new: &Topology, reason: &Reason) -> String {
     match reason {
         Reason::StaleMembers { server, all: true, restarts: true, .. }
-            if !rancher_topology::rollout::stored_data(new, *server).is_empty()
+            if !rancher_topology::product::stored_data(new, *server).is_empty()
                 && new[*server].placement.len() == 1 =>
         {
             format!("it has the old address of {} until it is replaced", new[*server].name)

@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use crate::exit::Exit;
 use crate::remote::Connection;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 
 use super::Failure;
@@ -103,7 +104,7 @@ pub(super) fn shell_words(
         Some(name) => named_command(topology, service, name)?,
         None => &[],
     };
-    Ok(named.iter().chain(arguments).map(|word| quoted(word)).collect::<Vec<_>>().join(" "))
+    Ok(named.iter().chain(arguments).map(|word| quoted(word)).join(" "))
 }
 
 fn named_command<'t>(topology: &'t Topology, service: &str, name: &str) -> Result<&'t [String], Failure> {

@@ -1,11 +1,13 @@
 //! `rancher-gen explain`.
 
+use std::fmt::Write as _;
+
 use rancher_topology::diagnostic::nearest;
-use rancher_topology::validate::{lint, lints};
+use rancher_topology::validate::{lint, lints, sets};
 
 use super::Failure;
 use crate::exit::Exit;
-use crate::explain;
+use crate::report::{WIDTH, lint_page, wrapped};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -19,7 +21,7 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let Some(id) = &args.id else {
-        super::print(&explain::list())?;
+        super::print(&list())?;
         return Ok(Exit::Done);
     };
     let Some(lint) = lint(id) else {
@@ -29,6 +31,27 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
             None => failure.and("`rancher-gen explain` lists all lints"),
         });
     };
-    super::print(&explain::explained(lint, true))?;
+    super::print(&lint_page::explained(lint, true))?;
     Ok(Exit::Done)
+}
+
+/// Lists all lints with their severity and summary, grouped by set and family.
+fn list() -> String {
+    let mut out = String::new();
+    let width = lints().map(|lint| lint.id.len()).max().unwrap_or(0);
+    for set in sets().filter(|set| set.families.iter().any(|family| !family.lints.is_empty())) {
+        let _ = writeln!(out, "{}: {}", set.name, set.about);
+        for family in set.families {
+            let _ = writeln!(out, "\n  {}", family.name);
+            for lint in family.lints {
+                let severity = lint.severity;
+                let text = wrapped(lint.summary, WIDTH.saturating_sub(width + 15).max(40));
+                let text = text.replace('\n', &format!("\n{:1$}", "", width + 15));
+                let _ = writeln!(out, "    {:width$}  {severity:7}  {text}", lint.id);
+            }
+        }
+        out.push('\n');
+    }
+    out.push_str("`rancher-gen explain ID` describes a lint in detail.\n");
+    out
 }

@@ -119,7 +119,8 @@ fn changed_images(
 /// Names the build of an image that is built from source. Version 0.1.3 recorded no commit, so the file also tells which images are.
 fn built_version(topology: &Topology, deployment: &Deployment, image: &str) -> Option<String> {
     let commit = deployment.build_commits.get(image).map(String::as_str);
-    let is_built = topology.services.iter().any(|service| service.build.is_some() && service.image == image);
+    let is_built =
+        topology.services.iter().any(|service| service.build().is_some() && service.image() == Some(image));
     if commit.is_none() && !is_built {
         return None;
     }

@@ -8,8 +8,8 @@ use rancher_topology::validate::validate_in;
 use rancher_topology::{Diagnostic, Topology, validate};
 
 use super::Failure;
-use super::project::Project;
 use super::remote::quoted;
+use crate::project::SourceFiles;
 use crate::report::Source;
 
 pub(super) use crate::input::{Text, decoded, source, text};
@@ -63,7 +63,7 @@ impl Input {
     }
 
     /// Reads the topology and runs all lints. With a project, it also reads the configuration files.
-    pub(super) fn report(&self, project: Option<&Project>) -> Result<(Source, Report), Failure> {
+    pub(super) fn report(&self, project: Option<&SourceFiles>) -> Result<(Source, Report), Failure> {
         let Text { source, broken } = self.text()?;
         let report = self.look(&source, broken, project);
         Ok((source, report))
@@ -74,7 +74,7 @@ impl Input {
         &self,
         source: &Source,
         broken: Option<Diagnostic>,
-        project: Option<&Project>,
+        project: Option<&SourceFiles>,
     ) -> Report {
         match broken {
             None => validate_in(&source.text, self.environment(), project.map(|own| own as &dyn Sources)),

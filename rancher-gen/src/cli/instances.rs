@@ -47,7 +47,7 @@ pub(super) fn find(topology: &Topology, service: &str, node: Option<&str>) -> Re
         .map(|one| Instance {
             host: Host::of(topology, spare.unwrap_or(topology[*one].node)),
             name: topology.container_name(*one).to_string(),
-            unit: (topology[id].process.as_ref().map(|process| process.unit.clone()))
+            unit: (topology[id].process().map(|process| process.unit.clone()))
                 .or_else(|| topology[id].is_job().then(|| format!("{}{service}.service", Job::UNIT_PREFIX))),
             is_job: topology[id].is_job(),
         })

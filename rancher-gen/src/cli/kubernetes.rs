@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::path::PathBuf;
 
-use crate::deploy::Operation;
+use crate::deploy::{Operation, Request};
 use crate::exit::Exit;
 use crate::find::{kubernetes, with_etcd};
 
@@ -77,6 +77,10 @@ enum Command {
     },
 }
 
+fn operate(common: deploy::CommonArgs, secrets: Vec<PathBuf>, operation: Operation) -> Result<Exit, Failure> {
+    deploy::run_with(&deploy::Args::plain(common, secrets), &Request::Kubernetes { operation }, &[])
+}
+
 pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
     match command {
         Command::Kubeconfig { input, out, connection } => kubeconfig(&input, &out, &connection),
@@ -87,14 +91,10 @@ pub(super) fn run(Args { command }: Args) -> Result<Exit, Failure> {
             Ok(Exit::Done)
         }
         Command::Restore { common, snapshot, secrets } => {
-            deploy::operate(common, secrets, |options| options.operation = Some(Operation::Restore(snapshot)))
+            operate(common, secrets, Operation::Restore(snapshot))
         }
-        Command::RotateCertificates { common } => deploy::operate(common, Vec::new(), |options| {
-            options.operation = Some(Operation::RotateCertificates);
-        }),
-        Command::Remove { common, node } => {
-            deploy::operate(common, Vec::new(), |options| options.operation = Some(Operation::Remove(node)))
-        }
+        Command::RotateCertificates { common } => operate(common, Vec::new(), Operation::RotateCertificates),
+        Command::Remove { common, node } => operate(common, Vec::new(), Operation::Remove(node)),
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use crate::exit::Exit;
+use itertools::Itertools as _;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::document::{
     FileNeed, PortRisk, Product, ProductActive, ProductAnnounce, ProductBackup, ProductFile, ProductLimit,
@@ -108,7 +109,7 @@ pub(super) fn schema() -> schemars::Schema {
 
 pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failure> {
     let own = match &args.file {
-        Some(file) => Input::new(file, environment).topology()?.products,
+        Some(file) => Input::new(file, environment).topology()?.products.clone(),
         None => Vec::new(),
     };
     let is_own = |name: &str| own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name));
@@ -262,7 +263,7 @@ fn of(what: &str, roles: &[&str]) -> String {
 }
 
 fn quoted<'t>(words: impl IntoIterator<Item = &'t Text>) -> String {
-    words.into_iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(" or ")
+    words.into_iter().map(|word| format!("`{word}`")).join(" or ")
 }
 
 fn condition(when: &[Text], unless: &[Text]) -> String {
@@ -343,5 +344,5 @@ fn sizes(sizes: &ProductSizes) -> String {
         sizes.min.map(|min| format!("at least {min} to survive a failure")),
         sizes.max.map(|max| format!("at most {max}")),
     ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
+    parts.into_iter().flatten().join("; ")
 }

@@ -12,7 +12,7 @@ use rancher_topology::{Severity, Topology};
 use super::apply::Apply;
 use super::diff::{data, restart};
 use super::input::Input;
-use super::project::{Project, SourceArgs};
+use super::project::SourceArgs;
 use super::validate::Deny;
 use super::{Failure, environment};
 use crate::exit::Exit;
@@ -20,6 +20,7 @@ use crate::find::node;
 use crate::output::compose::{outdated, recreated};
 use crate::output::install::restarted;
 use crate::output::{self, Rendered, Selection};
+use crate::project::SourceFiles;
 use crate::report;
 use crate::template::Templates;
 use crate::tree::{self, Entry, Options, Written};
@@ -188,7 +189,7 @@ fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Re
 /// Without the previous topology, any configuration file in the folder can be one.
 fn withhold_earlier(
     args: &Args,
-    project: &Project,
+    project: &SourceFiles,
     differences: &[tree::Difference],
     tree: &mut tree::Tree,
 ) -> Result<(), Failure> {

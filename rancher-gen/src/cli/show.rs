@@ -1,7 +1,6 @@
 //! `rancher-gen show`.
 
 use crate::exit::Exit;
-use crate::output::install::add_patroni_texts;
 use crate::show::to_yaml;
 use clap::ValueEnum;
 use rancher_topology::shown::{Shown, resolved};
@@ -30,9 +29,7 @@ enum Format {
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    let mut topology = args.input.topology()?;
-    add_patroni_texts(&mut topology)?;
-    let shown = resolved(&topology);
+    let shown = resolved(&args.input.topology()?);
     let text = match args.format {
         Format::Yaml => to_yaml(&for_people(shown)),
         Format::Json => super::json(&shown),
@@ -41,31 +38,15 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// Replaces two words that would mislead a reader. The JSON keeps them for programs.
-///
-/// `ansible` means ssh, also for a file that the playbook refuses. `person` means that no starter is involved.
+/// Leaves out `started-by: person`, which would mislead a reader: it only means that no starter is involved.
 fn for_people(mut shown: Shown) -> Shown {
     let Shown::Map(sections) = &mut shown else { return shown };
     for (name, section) in sections {
-        match (name.as_str(), section) {
-            ("deploy", Shown::Assumed(tool, _)) => rename_tool(tool),
-            ("deploy", tool) => rename_tool(tool),
-            ("services", Shown::Map(services)) => {
-                for (_, service) in services {
-                    let Shown::Map(keys) = service else { continue };
-                    keys.retain(|(key, value)| {
-                        key != "started-by" || *value != Shown::Text("person".to_owned())
-                    });
-                }
-            }
-            _ => {}
+        let ("services", Shown::Map(services)) = (name.as_str(), section) else { continue };
+        for (_, service) in services {
+            let Shown::Map(keys) = service else { continue };
+            keys.retain(|(key, value)| key != "started-by" || *value != Shown::Text("person".to_owned()));
         }
     }
     shown
-}
-
-fn rename_tool(tool: &mut Shown) {
-    if *tool == Shown::Text("ansible".to_owned()) {
-        *tool = Shown::Text("ssh".to_owned());
-    }
 }

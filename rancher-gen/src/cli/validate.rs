@@ -7,9 +7,10 @@ use rancher_topology::lint::Report;
 use rancher_topology::validate::{mend_with, validate_with};
 
 use super::input::{Input, Text};
-use super::project::{Project, SourceArgs};
+use super::project::SourceArgs;
 use super::{Failure, fix};
 use crate::exit::Exit;
+use crate::project::SourceFiles;
 use crate::report::{self, Source};
 
 #[derive(Debug, clap::Args)]
@@ -109,7 +110,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 }
 
 /// Tries `--fix` before the report offers it, because a fix can fail beside an alias, or cause another error.
-fn withdraw_skipped_fixes(report: &mut Report, text: &str, project: &Project) {
+fn withdraw_skipped_fixes(report: &mut Report, text: &str, project: &SourceFiles) {
     // Each attempt validates the whole file.
     const MOST_BYTES: usize = 20_000;
     let mut fixes = report.findings.iter().flat_map(|finding| &finding.fix);

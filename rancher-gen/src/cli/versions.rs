@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 
 use crate::output::{self, Selection};
+use crate::project::SourceFiles;
 use crate::report::Source;
 use crate::template::Templates;
 use crate::tree::Tree;
@@ -17,7 +18,7 @@ use rancher_topology::{Diagnostic, Topology};
 
 use super::git::Revision;
 use super::input::{Input, Text, decoded};
-use super::project::{Project, SourceArgs};
+use super::project::SourceArgs;
 use super::{Failure, environment};
 
 /// A checked and rendered topology.
@@ -75,7 +76,7 @@ fn rendered(source: Source, mut report: Report) -> Result<Version, Failure> {
 struct Earlier {
     revision: Option<Revision>,
     /// The files of the new version, which stand in for the unknown ones.
-    present: Project,
+    present: SourceFiles,
     unknown: RefCell<BTreeSet<String>>,
 }
 

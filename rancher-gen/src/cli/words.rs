@@ -5,7 +5,8 @@ use std::net::IpAddr;
 
 use ipnet::{Ipv4Subnets, Ipv6Subnets};
 use rancher_topology::netfilter::{Known, Packet, TranslatedTo, Translation};
-use rancher_topology::packet::{Family, Field, Intervals, State};
+use rancher_topology::packet::{Family, Field, State};
+use rancher_topology::scalar::Intervals;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -49,7 +49,7 @@ use std::sync::Arc;
 use rancher_topology::Topology;
 
 use self::plan::PlanInput;
-use self::request::Request;
+
 use self::survey::healthy;
 use self::survey::saved::SavedSurvey;
 use crate::error::Error;
@@ -62,7 +62,10 @@ pub use cluster::{Cluster, JobOutput};
 pub use history::{Deployment, DeploymentResult, Version};
 pub use refusal::{Advice, AdviceEffect, AdvisedAction, Consent, Obstacle, Refusal};
 pub use report::{Activity, Backup, Certificate, End, Event, Interruption, Plan, Report, State, Task};
-pub use request::{DatabaseCopy, Maintenance, Operation, Options, PointInTime, Promotion, Reboot, Source};
+pub(crate) use request::Request;
+pub use request::{
+    DatabaseCopy, Maintenance, Operation, Options, PointInTime, Promotion, Reboot, Restore, Source,
+};
 pub use rollback::Earlier;
 pub use secrets::Secrets;
 pub use simulation::SimulatedNodes;
@@ -85,7 +88,7 @@ pub fn plan(old: &Version, new: &Version, options: &Options) -> Plan {
 #[must_use]
 pub(crate) fn plan_from_files(old: &Topology, files: &Files, new: &Version, options: &Options) -> Plan {
     let survey = &healthy::survey(old, files, new);
-    let request = &Request::from_options(options);
+    let request = &Request::deployment(options);
     plan::make(PlanInput { topology: &new.topology, record: &new.record, request, options, survey }).plan
 }
 

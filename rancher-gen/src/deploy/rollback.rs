@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use rancher_topology::fix::Editor;
-use rancher_topology::rollout::{Reason, planning::Outline};
+use rancher_topology::rollout::{Outline, Reason};
 use rancher_topology::scalar::Days;
 use rancher_topology::topology::{Service, Sources};
 use rancher_topology::validate::validate_in;
@@ -186,8 +186,8 @@ fn allow_present_names(earlier: &mut Topology, present: &Topology, machines: &[M
     let newest_records = machines.iter().filter_map(|machine| machine.records().next());
     let texts: BTreeSet<&str> = newest_records.map(|record| record.topology.as_str()).collect();
     let environment = present.environment.as_deref();
-    let names = texts.into_iter().filter_map(|text| Some(load_earlier(text, environment).ok()?.name));
-    earlier.renamed_from.extend(names.chain([present.name.clone()]));
+    let names = texts.into_iter().filter_map(|text| Some(load_earlier(text, environment).ok()?.name.clone()));
+    earlier.add_former_names(names.chain([present.name.clone()]));
 }
 
 /// Returns the note that says which version a rollback installs. `number` is the user's choice.

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
 use rancher_topology::document::Deploy;
-use rancher_topology::rollout::initial_secrets;
-use rancher_topology::rollout::planning::password_scripts;
+use rancher_topology::rollout::{initial_secrets, password_scripts};
 use rancher_topology::topology::{Backups, ServiceId};
 
 /// Returns the secrets that the data or the backups of a service have a copy of.

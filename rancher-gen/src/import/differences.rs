@@ -19,13 +19,13 @@ pub(super) fn from_compose(topology: &Topology) -> Vec<String> {
         "containers without `container_name` get the names of their services, and "
     };
     let mut lines = vec![format!("{renamed}the labels `com.docker.compose.*` change: check your scripts")];
-    if let Some(names) = containers(topology, |service| service.build.is_some()) {
+    if let Some(names) = containers(topology, |service| service.build().is_some()) {
         lines.push(format!(
             "`deploy` builds {names} on your machine whenever the source has changed, as `up --build` does"
         ));
     }
     if let Some(names) =
-        containers(topology, |service| service.build.is_some() && !service.is_sent_directly())
+        containers(topology, |service| service.build().is_some() && !service.is_sent_directly())
     {
         lines.push(format!("`deploy` pushes the build of {names} to the registry in `image`. Without `image`, it sends the build over ssh"));
     }
@@ -62,7 +62,7 @@ pub(super) fn from_kamal(topology: &Topology) -> Vec<String> {
         "containers get the names of their services, and none of Kamal's host names, labels and variables, such as KAMAL_VERSION"
             .to_owned(),
     ];
-    let is_role = |service: &Service| service.build.is_some();
+    let is_role = |service: &Service| service.build().is_some();
     if topology.services.iter().any(is_role) {
         lines.push("`deploy` builds with your current builder, and for the servers' architecture in place of `builder.arch`".to_owned());
     }
@@ -144,7 +144,8 @@ fn waiting_for_health(topology: &Topology) -> BTreeSet<&str> {
 /// Returns the ranges of the networks for which the project had fixed none.
 fn new_ranges(topology: &Topology) -> Vec<String> {
     let mut ranges = Vec::new();
-    if topology.services.iter().any(|service| service.is_container() && service.in_service_network) {
+    if topology.services.iter().any(|service| service.is_container() && service.network.has_service_network())
+    {
         ranges.push(topology.network.service_network.to_string());
     }
     for bridge in topology.bridges.iter().filter(|bridge| !bridge.existing) {

@@ -5,8 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use indexmap::{IndexMap, IndexSet};
 use ipnet::Ipv4Net;
-use rancher_topology::document::Edition;
-use rancher_topology::document::Host;
+use rancher_topology::document::{Edition, Host};
 use rancher_topology::prelude::*;
 use rancher_topology::scalar::{AddressRange, Publish};
 

@@ -4,6 +4,7 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 
 use super::Options;
 use super::addresses::is_public;
@@ -256,7 +257,7 @@ fn projects_on(
     running.retain(|name, _| options.project_name.as_ref().is_none_or(|wanted| wanted == name));
     let mut local = if options.paths.is_empty() { Vec::new() } else { local_requests(options, &read_local)? };
     if local.len() > 1 || !local.is_empty() && running.len() > 1 {
-        let names = running.keys().copied().collect::<Vec<_>>().join(", ");
+        let names = running.keys().copied().join(", ");
         return Err(usage(&format!(
             "{host} runs {names}; name the files of one project, and that project with --project-name"
         )));

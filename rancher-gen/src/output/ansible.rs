@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use super::terraform::{address_of, target_group_address};
 use super::{Context, Output, RenderError, Rendering, compose, install};
+use crate::output::needs_deploy;
 use crate::template::Raw;
 use crate::tree::Mode;
 
@@ -124,7 +125,7 @@ impl Output for Ansible {
         };
         let view = Inventory {
             topology: topology.name.to_string(),
-            needs_deploy: rollout::needs_deploy(topology),
+            needs_deploy: needs_deploy(topology),
             nodes: rollout::order(topology).into_iter().map(node).collect(),
         };
         if let Some(reason) = &view.needs_deploy {

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use rancher_topology::rollout::{DataNeed, data_need, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{DataNeed, data_need};
 use rancher_topology::topology::{
     InstanceId, Job, NodeId, Process, ServiceId, ServiceNetwork, StartedBy, Topology,
 };
@@ -122,7 +123,7 @@ fn render_data(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<()
         let service = &topology[topology[instance].service];
         let unit = if service.is_job() {
             format!("{}{}.service", Job::UNIT_PREFIX, service.name)
-        } else if let Some(process) = &service.process {
+        } else if let Some(process) = service.process() {
             if !process.is_installed() {
                 continue;
             }

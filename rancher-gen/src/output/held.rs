@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use rancher_topology::document::Deploy;
-use rancher_topology::rollout::planning::has_rounds;
-use rancher_topology::rollout::{DataNeed, data_need};
+use rancher_topology::rollout::{DataNeed, data_need, has_rounds};
 use rancher_topology::topology::{InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
 
 use super::{RenderError, Rendering};

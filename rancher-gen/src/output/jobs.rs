@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use rancher_topology::rollout::planning::{AwaitedServer, awaited_servers};
-use rancher_topology::rollout::servers_of_job;
+use itertools::Itertools as _;
+use rancher_topology::rollout::{AwaitedServer, awaited_servers, servers_of_job};
 use rancher_topology::topology::{EnvironmentValue, NodeId, Service, ServiceId, Topology};
 
 use super::{Context, RenderError, Rendering};
@@ -24,8 +24,10 @@ pub(super) const GUARD: &str = "/bin/bash /etc/rancher-gen/job.sh guard ";
 /// another service nor a new release of rancher-gen runs the job again.
 pub(crate) fn version(topology: &Topology, job: &Service) -> String {
     let options = &job.options;
-    let mut parts =
-        BTreeSet::from([format!("image {}", job.image), format!("command {}", job.command.join("\0"))]);
+    let mut parts = BTreeSet::from([
+        format!("image {}", job.image().unwrap_or_default()),
+        format!("command {}", job.command.join("\0")),
+    ]);
     parts.extend(options.entrypoint.iter().map(|words| format!("entrypoint {}", words.join("\0"))));
     parts.extend(job.user.iter().map(|user| format!("user {user}")));
     parts.extend(job.volumes.iter().map(|volume| format!("volume {volume}")));
@@ -68,7 +70,7 @@ fn server_list(cx: &Context<'_>, node: NodeId) -> Result<String, RenderError> {
     let mut list = String::new();
     for (job, server) in &servers.0 {
         let addresses = if server.allows_loopback { "any" } else { "outside" };
-        let ports = server.ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
+        let ports = server.ports.iter().map(u16::to_string).join(" ");
         for instance in
             topology.instances_on(node).iter().filter(|id| topology[**id].service == server.service)
         {

@@ -1,19 +1,15 @@
 //! Renders a topology into files. Start with [`render`] or [`render_report`]. [`render_with`] adds your own [`Output`].
 //!
-//! A built-in output produces one kind of file by passing a view (plain serialisable data) to templates. It consists of
-//! a submodule, its templates and an entry in [`built_in`]. All facts about the cluster come from the topology, the flow
-//! graph and the policy.
-//!
-//! **Not stable:** the submodules, and the names and variables of the built-in templates. See
-//! [Stability](crate#stability).
-//!
-//! Among the outputs, `systemd` and `rancher` use `compose`, and `install` uses `compose`, `systemd` and `haproxy`. `ansible` and
-//! Terraform's `setup` use `compose` and `install`.
+//! All facts about the cluster come from the topology, the flow graph and the policy, which are in the [`Context`].
+
+// A built-in output passes a view (plain serialisable data) to its templates. It consists of a submodule, its templates
+// and an entry in `built_in`. `systemd` and `rancher` use `compose`, and `install` uses `compose`, `systemd` and
+// `haproxy`. `ansible` and Terraform's `setup` use `compose` and `install`.
 
 pub(crate) mod ansible;
 mod charts;
-pub mod compose;
-mod consistency;
+pub(crate) mod compose;
+
 pub(crate) mod docs;
 pub(crate) mod guard;
 pub(crate) mod haproxy;
@@ -21,15 +17,15 @@ mod held;
 pub(crate) mod install;
 pub(crate) mod iptables;
 pub(crate) mod jobs;
-#[doc(hidden)]
-pub mod map;
+pub(crate) mod map;
+mod needs_deploy;
 pub(crate) mod probe;
 pub(crate) mod rancher;
 mod readme;
 pub(crate) mod second_ports;
 mod secrets;
 mod selection;
-pub mod ssh;
+pub(crate) mod ssh;
 pub(crate) mod systemd;
 pub(crate) mod terraform;
 
@@ -45,6 +41,7 @@ use rancher_topology::topology::{ConfigFile, NodeId};
 use serde::Serialize;
 use thiserror::Error;
 
+pub(crate) use self::needs_deploy::needs_deploy;
 pub(crate) use self::readme::{README_OUTPUT, add_readmes};
 pub use self::selection::Selection;
 use crate::parallel;
@@ -238,13 +235,16 @@ pub enum RenderError {
         /// The names of the built-in and the added outputs.
         known: Vec<&'static str>,
     },
-    /// The program has changed fields of the topology so that they contradict each other, or has mixed the parts of two
-    /// topologies.
-    ///
-    /// Changed lists and placements are found before rendering. Any other contradiction, like a panic of an added output, is
-    /// caught while it unwinds: the panic hook still runs, and with `panic = "abort"` the program ends.
+    /// The node of the [`Selection`] belongs to another topology.
     #[error("the topology cannot be rendered: {0}")]
     Inconsistent(String),
+}
+
+/// Lets an output use `?` after `write!`.
+impl From<std::fmt::Error> for RenderError {
+    fn from(error: std::fmt::Error) -> Self {
+        Self::Custom(Box::new(error))
+    }
 }
 
 /// A `main` prints this form of its error, so it is the message.
@@ -286,16 +286,14 @@ pub fn render_with(
     selection: &Selection,
     added: &[&dyn Output],
 ) -> Result<Rendered, RenderError> {
-    consistency::guarded(topology, selection, || {
-        let flows = FlowGraph::of(topology);
-        let policy = SecurityPolicy::of(topology, &flows);
-        render_all(
-            &Inputs { topology, flows: &flows, policy: &policy, report: None },
-            templates,
-            selection,
-            added,
-        )
-    })
+    let flows = FlowGraph::of(topology);
+    let policy = SecurityPolicy::of(topology, &flows);
+    render_all(
+        &Inputs { topology, flows: &flows, policy: &policy, report: None },
+        templates,
+        selection,
+        added,
+    )
 }
 
 /// Renders a validated topology. Unlike [`render`], it writes `docs/index.html`, and the documentation has the findings.
@@ -323,8 +321,7 @@ pub fn render_report_with(
     added: &[&dyn Output],
 ) -> Result<Option<Rendered>, RenderError> {
     let Some(inputs) = Inputs::of(report) else { return Ok(None) };
-    consistency::guarded(inputs.topology, selection, || render_all(&inputs, templates, selection, added))
-        .map(Some)
+    render_all(&inputs, templates, selection, added).map(Some)
 }
 
 /// Renders the cluster's files and those of some nodes, for the page. An output that fails has no files.
@@ -388,6 +385,11 @@ fn render_all(
     let (topology, cx) = (inputs.topology, inputs.context(templates, selection.node.is_some()));
     let outputs = selection.outputs(added)?;
     let nodes: Vec<NodeId> = match selection.node {
+        Some(node) if node.position() >= topology.nodes.len() => {
+            return Err(RenderError::Inconsistent(
+                "the selected node belongs to another topology".to_owned(),
+            ));
+        }
         Some(node) => vec![node],
         None => topology.node_ids().collect(),
     };
@@ -417,12 +419,12 @@ fn render_all(
 }
 
 /// Keeps the text of the chosen configuration files out of the diffs of a tree.
-pub fn withhold(topology: &Topology, tree: &mut Tree, is_chosen: impl Fn(&ConfigFile) -> bool) {
+pub(crate) fn withhold(topology: &Topology, tree: &mut Tree, is_chosen: impl Fn(&ConfigFile) -> bool) {
     for id in topology.service_ids() {
         let service = &topology[id];
         for file in service.files.iter().filter(|file| is_chosen(file)) {
             for instance in topology.instances_of(id) {
-                tree.withhold(match service.process {
+                tree.withhold(match service.process() {
                     Some(_) => install::file_path(topology, instance, &file.path),
                     None => compose::file_path(topology, instance, file),
                 });
@@ -449,7 +451,7 @@ fn withhold_secret_names(topology: &Topology, tree: &mut Tree) {
 }
 
 /// Keeps those of `paths` that are configuration files of services out of the diffs of a tree.
-pub fn withhold_configuration(tree: &mut Tree, paths: impl IntoIterator<Item = String>) {
+pub(crate) fn withhold_configuration(tree: &mut Tree, paths: impl IntoIterator<Item = String>) {
     for path in paths {
         let parts: Vec<&str> = path.split('/').collect();
         if matches!(parts[..], ["nodes", _, "files", ..] | ["nodes", _, "processes", _, "files", ..]) {

@@ -111,7 +111,7 @@ impl Selection {
                 notes.push(format!("systemd: only install.sh or `deploy` sets up {}", steps.join("; ")));
             }
         } else if self.has("compose") {
-            let processes = names(&services, |service| service.process.is_some());
+            let processes = names(&services, |service| service.process().is_some());
             if !processes.is_empty() {
                 notes.push(format!(
                     "compose: the output systemd has what runs outside containers: {processes}"
@@ -121,7 +121,7 @@ impl Selection {
                 notes.push("compose: the cluster manager also needs the output rancher".to_owned());
             }
         }
-        let built = names(&services, |service| service.build.is_some());
+        let built = names(&services, |service| service.build().is_some());
         if self.has("compose") && !built.is_empty() {
             notes.push(format!(
                 "compose: only `deploy` builds images, so bring those of {built} to the nodes yourself"
@@ -158,7 +158,7 @@ fn steps_of_the_installer(topology: &Topology, services: &[&Service]) -> Vec<Str
     }
     // Compose passes the secrets of the other containers.
     let with_secrets = names(services, |service| {
-        (service.process.is_some() || service.is_job()) && service.secrets().next().is_some()
+        (service.process().is_some() || service.is_job()) && service.secrets().next().is_some()
     });
     if !with_secrets.is_empty() {
         steps.push(format!("the secrets of {with_secrets}"));

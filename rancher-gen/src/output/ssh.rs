@@ -7,8 +7,7 @@ use rancher_topology::document::{Deploy, Provider};
 use rancher_topology::topology::{NodeId, Pool};
 
 /// Returns the start of a command that runs its arguments as root on a node.
-#[must_use]
-pub fn as_root(topology: &Topology, node: NodeId) -> String {
+pub(crate) fn as_root(topology: &Topology, node: NodeId) -> String {
     login(topology, node)
         + if user(topology, topology.pool_of(node)) == Some("root") && !has_own_login(topology, node) {
             ""
@@ -36,8 +35,7 @@ pub(super) fn login(topology: &Topology, node: NodeId) -> String {
 ///
 /// On AWS, only Terraform knows the bastion's public address. Its output `ssh_config` defines this host name, and the
 /// bastion's private address is reached through it too.
-#[must_use]
-pub fn jump_host(topology: &Topology, node: NodeId) -> Option<String> {
+pub(crate) fn jump_host(topology: &Topology, node: NodeId) -> Option<String> {
     let bastion = topology.bastion()?;
     let is_bastion = topology[node].pool == bastion;
     let host = if is_bastion { node } else { *topology[bastion].nodes.first()? };
@@ -50,13 +48,13 @@ pub fn jump_host(topology: &Topology, node: NodeId) -> Option<String> {
 /// Returns true if the playbook reaches a pool through Session Manager.
 pub(super) fn uses_sessions(topology: &Topology, pool: &Pool) -> bool {
     pool.access.as_ref().is_some_and(|access| *access.session_manager)
-        && *topology.deploy == Deploy::Ansible
+        && *topology.deploy == Deploy::Ssh
         && topology.bastion().is_none()
 }
 
 /// The images on AWS refuse logins as root. The user of a custom image is unknown.
 #[must_use]
-pub fn user(topology: &Topology, pool: &Pool) -> Option<&'static str> {
+pub(crate) fn user(topology: &Topology, pool: &Pool) -> Option<&'static str> {
     match *topology.network.provider {
         Provider::Aws => pool.platform().image.as_ref().map(|image| image.user),
         Provider::Plain => Some("root"),

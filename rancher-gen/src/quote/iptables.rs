@@ -4,7 +4,7 @@ use super::Unquotable;
 
 /// The maximum length of a comment in bytes. iptables silently truncates longer ones. Source: iptables-extensions(8),
 /// `comment`; `XT_MAX_COMMENT_LEN` includes the final NUL.
-pub const COMMENT_BYTES: usize = 255;
+pub(crate) const COMMENT_BYTES: usize = 255;
 
 /// Quotes the argument of `--comment` with double quotes, and escapes `"` and `\`.
 ///
@@ -12,7 +12,7 @@ pub const COMMENT_BYTES: usize = 255;
 ///
 /// # Errors
 /// Fails if the value contains a control character. A newline would end the rule.
-pub fn iptables_comment(value: &str) -> Result<String, Unquotable> {
+pub(crate) fn iptables_comment(value: &str) -> Result<String, Unquotable> {
     if value.chars().any(char::is_control) {
         return Err(Unquotable::new(
             "an iptables rule",

@@ -3,7 +3,10 @@
 //! There is one function per format. If a format cannot represent a value, the function returns [`Unquotable`] instead
 //! of changing it. Comments are the only exception: see [`comment`].
 //!
-//! **Not stable:** the functions exist for the built-in outputs. See [Stability](crate#stability).
+//! ```
+//! assert_eq!(rancher_gen::quote::sh("it's")?, r"'it'\''s'");
+//! # Ok::<(), rancher_gen::quote::Unquotable>(())
+//! ```
 
 mod github;
 mod haproxy;
@@ -20,13 +23,13 @@ mod yaml;
 pub use github::{github_data, github_property};
 pub use haproxy::{haproxy, keepalived};
 pub use hcl::hcl;
-pub use iptables::{COMMENT_BYTES, iptables_comment};
+pub(crate) use iptables::iptables_comment;
 pub use markdown::{markdown_cell, markdown_text};
 pub(crate) use markup::{markup, script_json};
 pub use mermaid::{dot, mermaid};
 pub use shell::{sh, sql};
-pub(crate) use systemd::systemd_path;
-pub use systemd::{systemd_value, systemd_variable, systemd_word};
+pub(crate) use systemd::{systemd_path, systemd_variable};
+pub use systemd::{systemd_value, systemd_word};
 pub use uri::uri;
 pub use yaml::{compose, yaml};
 
@@ -52,6 +55,7 @@ impl Unquotable {
 
 /// The format of a rendered file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub enum Format {
     /// A compose file: YAML whose values docker-compose interpolates once more.
     Compose,
@@ -75,6 +79,8 @@ pub enum Format {
     Haproxy,
     /// The words of `keepalived.conf`.
     Keepalived,
+    /// Text and attribute values in HTML and SVG.
+    Html,
 }
 
 impl Format {
@@ -92,6 +98,7 @@ impl Format {
             "sh" | "conf" | "example" => Self::Shell,
             "service" | "socket" | "target" | "timer" => Self::Systemd,
             "v4" | "v6" | "ipset" => Self::Iptables,
+            "html" | "svg" => Self::Html,
             "md" => Self::Markdown,
             "mmd" => Self::Mermaid,
             "sql" => Self::Sql,
@@ -114,6 +121,7 @@ impl Format {
             Self::Markdown => markdown_cell(value),
             Self::Mermaid => mermaid(value),
             Self::Sql => sql(value),
+            Self::Html => Ok(markup(value)),
             Self::Haproxy => haproxy(value),
             Self::Keepalived => keepalived(value),
         }

@@ -48,7 +48,7 @@ pub(crate) fn systemd_path(path: &str) -> String {
 ///
 /// # Errors
 /// Fails if the value contains a character for which systemd rejects the file.
-pub fn systemd_variable(value: &str) -> Result<String, Unquotable> {
+pub(crate) fn systemd_variable(value: &str) -> Result<String, Unquotable> {
     if value.contains(|c| c == '\0' || is_noncharacter(c)) {
         return Err(Unquotable::new(
             "an environment file",

@@ -8,7 +8,11 @@ use std::net::IpAddr;
 use rancher_topology::audit::{LiveContainer, LiveNetwork, Published};
 use rancher_topology::scalar::Protocol;
 use rancher_topology::{Diagnostic, Span};
-use serde_json::Value;
+use serde::Deserialize as _;
+use serde_json::{Value, json};
+
+use super::docker_json::{Inspected, Listed};
+use super::docker_options::Options;
 
 /// The parsed containers of one host.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -31,14 +35,18 @@ pub fn read(text: &str) -> Result<Read, Vec<Diagnostic>> {
     };
     if text.trim_start().starts_with('[') {
         let whole = Span { start: 0, end: text.len() };
-        let all: Vec<Value> = serde_json::from_str(text)
+        let values: Vec<Value> = serde_json::from_str(text)
             .map_err(|error| vec![wrong(format!("invalid JSON array: {error}"), whole)])?;
-        let names = all.iter().filter_map(|one| Some((one["Id"].as_str()?, name_of(one)?))).collect();
-        for one in &all {
-            if !read.inspected(one, &names) {
-                let message = "a container has no `Name`, `Config` or `State`".to_owned();
-                return Err(vec![wrong(message, whole)]);
-            }
+        let containers: Vec<Inspected> =
+            values.iter().map(Inspected::deserialize).collect::<Result<_, _>>().map_err(|error| {
+                vec![wrong(format!("an item does not describe a container: {error}"), whole)]
+            })?;
+        let names = containers
+            .iter()
+            .filter_map(|container| Some((container.id.as_deref()?, container.name())))
+            .collect();
+        for (container, value) in containers.iter().zip(&values) {
+            read.add_inspected(container, super::docker_options::read(value), &names);
         }
         return Ok(read);
     }
@@ -46,14 +54,15 @@ pub fn read(text: &str) -> Result<Read, Vec<Diagnostic>> {
         if line.trim().is_empty() {
             continue;
         }
-        let one: Value = serde_json::from_str(line)
-            .map_err(|error| vec![wrong(format!("invalid JSON on this line: {error}"), span)])?;
-        if !read.listed(&one) {
-            return Err(vec![wrong(
-                "this line does not describe a container: `Names` or `Image` is missing".to_owned(),
-                span,
-            )]);
-        }
+        let container = serde_json::from_str(line).map_err(|error| {
+            let problem = if error.is_data() {
+                "this line does not describe a container"
+            } else {
+                "invalid JSON on this line"
+            };
+            vec![wrong(format!("{problem}: {error}"), span)]
+        })?;
+        read.add_listed(&container);
     }
     Ok(read)
 }
@@ -61,30 +70,28 @@ pub fn read(text: &str) -> Result<Read, Vec<Diagnostic>> {
 /// Returns the names of the containers that ended with exit code 0, from a text that [`read`] accepts.
 #[must_use]
 pub fn succeeded(text: &str) -> BTreeSet<String> {
-    let all: Vec<Value> = serde_json::from_str(text).unwrap_or_else(|_| {
-        super::lines(text).filter_map(|(_, line, _)| serde_json::from_str(line).ok()).collect()
-    });
-    let has_succeeded = |one: &&Value| {
-        (one["State"]["Status"] == "exited" && one["State"]["ExitCode"] == 0)
-            || one["Status"].as_str().is_some_and(|status| status.starts_with("Exited (0)"))
-    };
-    let names =
-        all.iter().filter(has_succeeded).filter_map(|one| name_of(one).or_else(|| one["Names"].as_str()));
-    names.flat_map(|names| names.split(',')).map(str::to_owned).collect()
+    if let Ok(containers) = serde_json::from_str::<Vec<Inspected>>(text) {
+        let succeeded = containers
+            .iter()
+            .filter(|container| container.state.status == "exited" && container.state.exit_code == Some(0));
+        return succeeded.map(|container| container.name().to_owned()).collect();
+    }
+    let mut names = BTreeSet::new();
+    for container in super::lines(text).filter_map(|(_, line, _)| serde_json::from_str::<Listed>(line).ok()) {
+        if container.status.as_str().is_some_and(|status| status.starts_with("Exited (0)")) {
+            names.extend(container.names.split(',').map(str::to_owned));
+        }
+    }
+    names
 }
 
 impl Read {
     /// Adds a container from `docker inspect`. `names` maps container ids to names.
-    fn inspected(&mut self, one: &Value, names: &BTreeMap<&str, &str>) -> bool {
-        let (Some(name), Some(image)) = (name_of(one), one["Config"]["Image"].as_str()) else { return false };
-        let state = &one["State"];
-        if !state.is_object() {
-            return false;
-        }
-        let name = name.to_owned();
-        let running = self.runs(&name, &state["Status"]);
-        // Docker Engine API, ContainerInspect: `HostConfig.NetworkMode`.
-        let network = match one["HostConfig"]["NetworkMode"].as_str() {
+    fn add_inspected(&mut self, container: &Inspected, options: Options, names: &BTreeMap<&str, &str>) {
+        let Inspected { state, host_config, .. } = container;
+        let name = container.name().to_owned();
+        let running = self.runs(&name, &state.status);
+        let network = match host_config.network_mode.as_str() {
             Some("host") => LiveNetwork::Node,
             Some("none") => LiveNetwork::Nothing,
             Some(mode) if !mode.is_empty() => {
@@ -94,44 +101,34 @@ impl Read {
                 })
             }
             _ => {
-                self.notes.push(format!("{name}: its network mode is {}", one["HostConfig"]["NetworkMode"]));
+                self.notes.push(format!("{name}: its network mode is {}", host_config.network_mode));
                 LiveNetwork::Unknown
             }
         };
         // A stopped container has no active ports, so use the configured ones.
-        let is_up = state["Running"] == true || running == Some(true);
-        let ports = if is_up { &one["NetworkSettings"]["Ports"] } else { &one["HostConfig"]["PortBindings"] };
-        let is_known = match running {
-            _ if is_up => ports.is_object() || network != LiveNetwork::Engine,
-            running => running.is_some(),
-        };
+        let is_up = state.running == Some(true) || running == Some(true);
+        let ports = if is_up { &container.network_settings.ports } else { &host_config.port_bindings };
+        let is_known =
+            if is_up { ports.is_some() || network != LiveNetwork::Engine } else { running.is_some() };
         if is_up && !is_known {
-            self.notes.push(format!("{name}: its ports are {ports} (`NetworkSettings.Ports`)"));
+            self.notes.push(format!("{name}: its ports are null (`NetworkSettings.Ports`)"));
         }
         let mut published = BTreeSet::new();
-        for (key, bindings) in ports.as_object().into_iter().flatten() {
-            for binding in bindings.as_array().into_iter().flatten() {
-                let host = binding["HostPort"].as_str().unwrap_or_default();
-                let address = binding["HostIp"].as_str().unwrap_or_default();
+        for (key, bindings) in ports.iter().flatten() {
+            for binding in bindings.iter().flatten() {
+                let [address, host] =
+                    [&binding.host_ip, &binding.host_port].map(|text| text.as_deref().unwrap_or_default());
                 match port(address, host, key) {
-                    Some(all) => published.extend(all),
-                    None => self.notes.push(format!("{name}: the port {key}: {binding}")),
+                    Some(ports) => published.extend(ports),
+                    None => self.notes.push(format!("{name}: the port {key}: {}", json!(binding))),
                 }
             }
         }
-        if one["HostConfig"]["PublishAllPorts"] == true {
+        if host_config.publish_all_ports == Some(true) {
             self.notes.push(format!("{name}: it publishes all exposed ports on random host ports"));
         }
-        let published = is_known.then_some(published);
-        self.containers.push(LiveContainer {
-            name,
-            image: image.to_owned(),
-            running,
-            published,
-            network,
-            options: super::docker_options::read(one),
-        });
-        true
+        let (image, published) = (container.config.image.clone(), is_known.then_some(published));
+        self.containers.push(LiveContainer { name, image, running, published, network, options });
     }
 
     /// Returns whether `state` means running. The flag `Running` is not enough: it is also true for paused and
@@ -147,29 +144,28 @@ impl Read {
         }
     }
 
-    fn listed(&mut self, one: &Value) -> bool {
-        let (Some(names), Some(image)) = (one["Names"].as_str(), one["Image"].as_str()) else { return false };
+    fn add_listed(&mut self, container: &Listed) {
+        let Listed { names, status, .. } = container;
         // A linked container has names of the form `other/alias` too.
         let name = names.split(',').find(|name| !name.contains('/')).unwrap_or(names).to_owned();
         let mut published = BTreeSet::new();
-        for word in one["Ports"].as_str().unwrap_or_default().split(", ").filter(|word| !word.is_empty()) {
+        for word in container.ports.iter().flat_map(|ports| ports.split(", ")) {
             // A port without an arrow is exposed but not published.
             let Some((host, container)) = word.split_once("->") else { continue };
             let read = host.rsplit_once(':').and_then(|(address, host)| port(address, host, container));
             match read {
-                Some(all) => published.extend(all),
+                Some(ports) => published.extend(ports),
                 None => self.notes.push(format!("{name}: the port {word}")),
             }
         }
-        let status = one["Status"].as_str().unwrap_or_default();
-        let state = match &one["State"] {
-            Value::Null => of_status(status).map_or_else(|| one["Status"].clone(), Value::from),
+        let state = match &container.state {
+            Value::Null => status.as_str().and_then(of_status).map_or_else(|| status.clone(), Value::from),
             state => state.clone(),
         };
         let running = self.runs(&name, &state);
         // `docker ps` omits the ports of stopped containers.
         let is_known = running == Some(true) || !published.is_empty();
-        let network = match one["Networks"].as_str() {
+        let network = match container.networks.as_deref() {
             Some("host") => LiveNetwork::Node,
             Some("none") => LiveNetwork::Nothing,
             Some("") => {
@@ -183,16 +179,14 @@ impl Read {
                 LiveNetwork::Unknown
             }
         };
-        let published = is_known.then_some(published);
         self.containers.push(LiveContainer {
             name,
-            image: image.to_owned(),
+            image: container.image.clone(),
             running,
-            published,
+            published: is_known.then_some(published),
             network,
-            options: super::docker_options::read_listed(one),
+            options: super::docker_options::read_labels(container.labels.as_deref().unwrap_or_default()),
         });
-        true
     }
 }
 
@@ -209,10 +203,6 @@ fn of_status(status: &str) -> Option<&'static str> {
         "Removal" => Some("removing"),
         _ => None,
     }
-}
-
-fn name_of(inspected: &Value) -> Option<&str> {
-    inspected["Name"].as_str().map(|name| name.trim_start_matches('/'))
 }
 
 /// Parses a binding such as `0.0.0.0`, `18080`, `8080/tcp`. Host and container ranges must have the same length.

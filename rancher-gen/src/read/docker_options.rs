@@ -15,10 +15,13 @@ static FIELDS: LazyLock<Vec<(String, &str, Shape)>> = LazyLock::new(|| {
         .collect()
 });
 
+/// The values of a container's options, by key in the topology file.
+pub(super) type Options = BTreeMap<&'static str, Vec<String>>;
+
 const PROJECT: &str = "com.docker.compose.project";
 
 /// Returns the options that the input shows.
-pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
+pub(super) fn read(container: &Value) -> Options {
     let shown = FIELDS
         .iter()
         .filter_map(|(key, field, shape)| Some((key.as_str(), values(container.pointer(field)?, *shape)?)));
@@ -50,9 +53,9 @@ pub(super) fn read(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
     all
 }
 
-/// Returns the Compose project in a line of `docker ps`, which shows no options.
-pub(super) fn read_listed(container: &Value) -> BTreeMap<&'static str, Vec<String>> {
-    let labels = container["Labels"].as_str().unwrap_or_default().split(',');
+/// Returns the Compose project in the labels of a line of `docker ps`, which shows no options.
+pub(super) fn read_labels(labels: &str) -> Options {
+    let labels = labels.split(',');
     let projects = labels.filter_map(|label| label.strip_prefix(PROJECT)?.strip_prefix('='));
     projects.map(|project| ("project", vec![project.to_owned()])).collect()
 }

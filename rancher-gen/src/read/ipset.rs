@@ -9,7 +9,8 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use rancher_topology::Diagnostic;
 use rancher_topology::netfilter::{AddressSet, Dimension, Entry};
-use rancher_topology::packet::{Family, Intervals, number};
+use rancher_topology::packet::{Family, number};
+use rancher_topology::scalar::Intervals;
 
 use super::iptables::values;
 use super::pasted::{Part, Pasted};

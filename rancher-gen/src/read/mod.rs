@@ -3,6 +3,7 @@
 //! Unsupported input is always reported: as a [`Note`] if the analysis can treat it as unknown, or else as an error.
 
 pub mod docker;
+mod docker_json;
 mod docker_options;
 pub mod host;
 mod icmp_names;

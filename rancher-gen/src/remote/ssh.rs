@@ -8,6 +8,8 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
+use itertools::Itertools as _;
+
 use crate::exit::Exit;
 
 use super::{Connection, Error, Host, Output, Script, locked, login, on_all, quoted, spawn};
@@ -91,8 +93,8 @@ impl Ssh {
             jumps.entry(jump.to_owned()).or_insert_with(|| self.connect(jump, &name)).clone()
         });
         proxy.args(["-o", "ControlMaster=no", "-S"]).arg(socket.flatten().unwrap_or_else(|| "none".into()));
-        let words = proxy.get_args().map(|word| quoted(&word.to_string_lossy()).replace('%', "%%"));
-        format!("ProxyCommand=ssh {} -W %h:%p {}", words.collect::<Vec<_>>().join(" "), quoted(jump))
+        let mut words = proxy.get_args().map(|word| quoted(&word.to_string_lossy()).replace('%', "%%"));
+        format!("ProxyCommand=ssh {} -W %h:%p {}", words.join(" "), quoted(jump))
     }
 
     /// Opens a connection in the background, and returns its socket. If that fails, the next `ssh` reports the reason.

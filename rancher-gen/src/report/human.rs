@@ -7,6 +7,8 @@ use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use indexmap::IndexMap;
 use rancher_topology::lint::Report;
 use rancher_topology::{Applicability, Diagnostic, Severity, validate};
+use textwrap::core::Word;
+use textwrap::{WordSeparator, WordSplitter};
 
 use super::Source;
 use super::excerpt::Excerpt;
@@ -39,8 +41,7 @@ pub fn human_report(source: &Source, report: &Report, colour: bool) -> String {
 }
 
 /// Formats errors in full, and one entry for each kind of warning or note. Returns nothing for a clean report.
-#[must_use]
-pub fn human_summary(source: &Source, report: &Report, colour: bool) -> String {
+pub(crate) fn human_summary(source: &Source, report: &Report, colour: bool) -> String {
     if report.findings.is_empty() && report.unchecked.is_empty() {
         return String::new();
     }
@@ -201,28 +202,21 @@ fn count(number: usize, what: &str) -> String {
 }
 
 /// Wraps text between words at `width` characters. Text in backticks stays on one line, so that it can be pasted.
-#[must_use]
-pub fn wrapped(text: &str, width: usize) -> String {
-    let mut out = String::new();
-    let mut column = 0;
-    let (has_pairs, mut in_code) = (text.matches('`').count().is_multiple_of(2), false);
-    let words = text.split(|c| {
-        in_code ^= has_pairs && c == '`';
-        c == ' ' && !in_code
+pub(crate) fn wrapped(text: &str, width: usize) -> String {
+    let options = textwrap::Options::new(width)
+        .word_separator(WordSeparator::Custom(words_and_code))
+        .word_splitter(WordSplitter::NoHyphenation)
+        .break_words(false);
+    textwrap::fill(text, options)
+}
+
+fn words_and_code(line: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
+    let (has_pairs, mut is_in_code) = (line.matches('`').count().is_multiple_of(2), false);
+    let words = line.split_inclusive(move |sign| {
+        is_in_code ^= has_pairs && sign == '`';
+        sign == ' ' && !is_in_code
     });
-    for (position, word) in words.enumerate() {
-        let length = word.chars().count();
-        if position > 0 && column + 1 + length > width {
-            out.push('\n');
-            column = 0;
-        } else if position > 0 {
-            out.push(' ');
-            column += 1;
-        }
-        out.push_str(word);
-        column += length;
-    }
-    out
+    Box::new(words.map(Word::from))
 }
 
 #[cfg(test)]

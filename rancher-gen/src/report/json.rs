@@ -153,7 +153,7 @@ pub fn json(source: &Source, report: &Report) -> Result<String, serde_json::Erro
 
 /// Returns the JSON Schema (2020-12) for the output of [`json`].
 #[must_use]
-pub fn schema() -> Schema {
+pub(crate) fn schema() -> Schema {
     schemars::generate::SchemaSettings::draft2020_12()
         .for_serialize()
         .into_generator()

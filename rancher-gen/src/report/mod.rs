@@ -6,17 +6,20 @@ mod excerpt;
 mod github;
 mod human;
 mod json;
+pub(crate) mod lint_page;
 pub mod place;
 mod sarif;
 
 pub use github::github;
-pub(crate) use human::{WIDTH, snippets};
-pub use human::{human, human_report, human_summary, wrapped};
-pub use json::{json, schema};
+pub(crate) use human::{WIDTH, human_summary, wrapped};
+pub use human::{human, human_report};
+pub use json::json;
+pub(crate) use json::schema;
 pub use sarif::sarif;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
 use rancher_topology::Diagnostic;
 use rancher_topology::lint::Unchecked;
 
@@ -37,11 +40,8 @@ fn unchecked(all: &[Unchecked]) -> Vec<String> {
         reasons.entry(&one.because).or_default().insert(one.id);
     }
     let line = |(because, ids): (&str, BTreeSet<&str>)| {
-        let lints = if ids.len() > MOST_NAMES {
-            format!("{} lints", ids.len())
-        } else {
-            ids.into_iter().collect::<Vec<_>>().join(", ")
-        };
+        let lints =
+            if ids.len() > MOST_NAMES { format!("{} lints", ids.len()) } else { ids.into_iter().join(", ") };
         format!("{lints} could not run: {because}")
     };
     reasons.into_iter().map(line).collect()

@@ -93,8 +93,7 @@ impl<'t> Lines<'t> {
     }
 
     /// Returns the 1-based column in UTF-16 code units.
-    #[must_use]
-    pub fn utf16_column(&self, position: Position) -> usize {
+    pub(crate) fn utf16_column(&self, position: Position) -> usize {
         let start = self.counted(self.starts[position.line - 1]);
         1 + self.counted(position.byte).utf16 - start.utf16
     }

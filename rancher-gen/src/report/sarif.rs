@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use rancher_topology::fix::Editor;
 use rancher_topology::lint::{Lint, Report};
 use rancher_topology::validate::{self, lints};
-use rancher_topology::{Diagnostic, Severity, Span};
+use rancher_topology::{Diagnostic, Span};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Source;
+use super::lint_page;
 use super::place::{Lines, Position};
-use crate::{explain, quote};
+use crate::quote;
 
 const SCHEMA: &str =
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
@@ -196,28 +197,20 @@ impl Rules {
 
 /// Only a rule with results gets its examples, because each of them has to be validated.
 fn rule(lint: &Lint, has_results: bool) -> Value {
-    let markdown = if has_results { explain::markdown(lint) } else { explain::description(lint) };
+    let markdown = if has_results { lint_page::markdown(lint) } else { lint_page::description(lint) };
     let mut rule = json!({
         "id": lint.id,
         "shortDescription": {"text": lint.summary},
         "fullDescription": {"text": if lint.reason.is_empty() { lint.summary } else { lint.reason }},
-        "help": {"text": explain::text(lint), "markdown": markdown},
+        "help": {"text": lint_page::text(lint), "markdown": markdown},
     });
     if validate::lint(lint.id).is_some() {
-        rule["helpUri"] = explain::address(lint.id).into();
+        rule["helpUri"] = lint_page::address(lint.id).into();
     } else if let Some(url) = lint.url {
         rule["helpUri"] = url.into();
     }
-    rule["defaultConfiguration"] = json!({"level": level(lint.severity)});
+    rule["defaultConfiguration"] = json!({"level": lint.severity.as_str()});
     rule
-}
-
-fn level(severity: Severity) -> &'static str {
-    match severity {
-        Severity::Error => "error",
-        Severity::Warning => "warning",
-        Severity::Note => "note",
-    }
 }
 
 struct Maker<'s> {
@@ -240,7 +233,7 @@ impl Maker<'_> {
         Found {
             rule_id: finding.id,
             rule_index: self.rules.index(finding.id),
-            level: level(finding.severity),
+            level: finding.severity.as_str(),
             message: Message { text: super::in_full(finding) },
             locations: first.into_iter().collect(),
             related_locations: more.collect(),

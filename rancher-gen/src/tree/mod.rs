@@ -27,9 +27,9 @@ pub use manifest::Entry;
 pub(crate) use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
-pub(crate) use read::outputs_below;
-pub use read::{
-    environment, keep_environment, keep_source, keep_terraform_source, read, source, terraform_source,
+pub(crate) use read::{
+    environment, keep_environment, keep_source, keep_terraform_source, outputs_below, read, source,
+    terraform_source,
 };
 pub use write::{Options, Written, write};
 

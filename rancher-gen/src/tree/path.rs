@@ -23,7 +23,7 @@ impl TreePath {
     }
 
     /// Returns the parent folders, innermost first.
-    pub fn ancestors(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn ancestors(&self) -> impl Iterator<Item = &str> {
         let mut rest = self.0.as_str();
         std::iter::from_fn(move || {
             rest = rest.rsplit_once('/')?.0;

@@ -33,8 +33,7 @@ pub enum ConflictKind {
 
 impl ConflictKind {
     /// Returns whether `--force` overrides this conflict.
-    #[must_use]
-    pub const fn yields_to_force(self) -> bool {
+    pub(crate) const fn yields_to_force(self) -> bool {
         matches!(self, Self::Edited | Self::EditedStale | Self::Foreign)
     }
 }

@@ -25,7 +25,7 @@ fn terraform_source_path(out: &Path) -> Result<PathBuf, TreeError> {
 ///
 /// # Errors
 /// When the file cannot be written.
-pub fn keep_source(out: &Path, text: &str) -> Result<(), TreeError> {
+pub(crate) fn keep_source(out: &Path, text: &str) -> Result<(), TreeError> {
     keep(&source_path(out)?, text)?;
     let path = terraform_source_path(out)?;
     match fs::remove_file(&path) {
@@ -38,7 +38,7 @@ pub fn keep_source(out: &Path, text: &str) -> Result<(), TreeError> {
 ///
 /// # Errors
 /// When the file cannot be written.
-pub fn keep_terraform_source(out: &Path, text: &str) -> Result<(), TreeError> {
+pub(crate) fn keep_terraform_source(out: &Path, text: &str) -> Result<(), TreeError> {
     keep(&terraform_source_path(out)?, text)
 }
 
@@ -46,7 +46,7 @@ pub fn keep_terraform_source(out: &Path, text: &str) -> Result<(), TreeError> {
 ///
 /// # Errors
 /// When the file cannot be written.
-pub fn keep_environment(out: &Path, name: &str) -> Result<(), TreeError> {
+pub(crate) fn keep_environment(out: &Path, name: &str) -> Result<(), TreeError> {
     keep(&Own::of(out)?.folder.join("environment"), &format!("{name}\n"))
 }
 
@@ -54,7 +54,7 @@ pub fn keep_environment(out: &Path, name: &str) -> Result<(), TreeError> {
 ///
 /// # Errors
 /// When the file cannot be read.
-pub fn environment(out: &Path) -> Result<Option<String>, TreeError> {
+pub(crate) fn environment(out: &Path) -> Result<Option<String>, TreeError> {
     let text = if out.is_dir() { kept(Own::of(out)?.folder.join("environment"))? } else { None };
     Ok(text.map(|text| text.trim().to_owned()))
 }
@@ -70,7 +70,7 @@ fn keep(path: &Path, text: &str) -> Result<(), TreeError> {
 ///
 /// # Errors
 /// When the file cannot be read.
-pub fn source(out: &Path) -> Result<Option<String>, TreeError> {
+pub(crate) fn source(out: &Path) -> Result<Option<String>, TreeError> {
     kept(source_path(out)?)
 }
 
@@ -78,7 +78,7 @@ pub fn source(out: &Path) -> Result<Option<String>, TreeError> {
 ///
 /// # Errors
 /// When the file cannot be read.
-pub fn terraform_source(out: &Path) -> Result<Option<String>, TreeError> {
+pub(crate) fn terraform_source(out: &Path) -> Result<Option<String>, TreeError> {
     kept(terraform_source_path(out)?)?.map_or_else(|| source(out), |text| Ok(Some(text)))
 }
 
@@ -94,7 +94,7 @@ fn kept(path: PathBuf) -> Result<Option<String>, TreeError> {
 ///
 /// # Errors
 /// When a file cannot be read.
-pub fn read(out: &Path) -> Result<BTreeMap<String, Arc<str>>, TreeError> {
+pub(crate) fn read(out: &Path) -> Result<BTreeMap<String, Arc<str>>, TreeError> {
     let manifest = Manifest::read(&Own::of(out)?.manifest)?;
     let mut disk = Disk::new(out);
     let mut all = BTreeMap::new();
@@ -117,4 +117,20 @@ pub(crate) fn outputs_below(out: &Path, prefix: &str) -> Result<BTreeSet<String>
     }
     let files = Manifest::read(&Own::of(out)?.manifest)?.files.into_iter();
     Ok(files.filter(|(path, _)| path.starts_with(prefix)).map(|(_, entry)| entry.output).collect())
+}
+
+#[cfg(unix)]
+#[test]
+fn the_kept_topology_is_neither_read_nor_written_through_a_link() {
+    for (link, target) in [(".rancher-gen", ""), (".rancher-gen/topology.new", "notes")] {
+        let [out, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let link = out.path().join(link);
+        std::fs::create_dir_all(link.parent().unwrap()).unwrap();
+        std::os::unix::fs::symlink(other.path().join(target), &link).unwrap();
+        for result in [keep_source(out.path(), "name: x"), source(out.path()).map(drop)] {
+            let Err(TreeError::Conflicts(conflicts)) = result else { panic!("{result:?}") };
+            assert_eq!(conflicts[0].kind, super::ConflictKind::Link);
+        }
+        assert_eq!(other.path().read_dir().unwrap().count(), 0);
+    }
 }

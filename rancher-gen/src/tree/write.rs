@@ -33,6 +33,13 @@ pub struct Options<'s> {
     pub scope: &'s dyn Fn(&str, &Entry) -> bool,
 }
 
+/// Keeps the files that the user has edited, and removes every generated file that is no longer in the tree.
+impl Default for Options<'_> {
+    fn default() -> Self {
+        Self { force: false, scope: &|_, _| true }
+    }
+}
+
 /// The file counts of a completed write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]

@@ -127,9 +127,10 @@ pub fn containers_with_exits(
         if own.running == Some(false) && !is_done {
             found.push(ContainerDifference::Stopped(name.clone()));
         }
-        let is_same_image = image::is_same(&own.image, &service.image);
+        let expected = service.image().unwrap_or_default();
+        let is_same_image = image::is_same(&own.image, expected);
         if is_same_image != Some(true) {
-            let (name, image, expected) = (name.clone(), own.image.clone(), service.image.clone());
+            let (name, image, expected) = (name.clone(), own.image.clone(), expected.to_owned());
             found.push(match is_same_image {
                 None => ContainerDifference::PossibleImage(name, image, expected),
                 _ => ContainerDifference::Image(name, image, expected),
@@ -193,8 +194,11 @@ fn is_way_back(topology: &Topology, node: NodeId, live: &LiveContainer) -> bool 
 
 fn network_of(topology: &Topology, node: NodeId, network: &ServiceNetwork) -> LiveNetwork {
     match network {
-        _ if network.is_none() => LiveNetwork::Nothing,
-        ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => LiveNetwork::Engine,
+        ServiceNetwork::None => LiveNetwork::Nothing,
+        ServiceNetwork::Services { .. }
+        | ServiceNetwork::Bridges(_)
+        | ServiceNetwork::DefaultBridge { .. }
+        | ServiceNetwork::Overlays(_) => LiveNetwork::Engine,
         ServiceNetwork::Host => LiveNetwork::Node,
         ServiceNetwork::Of(owner) => {
             let owner = topology.instance_on(*owner, node);

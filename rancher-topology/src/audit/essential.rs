@@ -9,7 +9,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::NeededBy;
 use crate::netfilter::{Hook, HostInterface, Packet};
-use crate::packet::{Family, Field, Intervals, Known, State, number};
+use crate::packet::{Family, Field, Known, State, number};
+use crate::scalar::Intervals;
 
 /// A kind of packet that a host needs, with an example for each kind of peer.
 pub(super) struct Essential {

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
 
-use crate::packet::{Family, Intervals, number};
+use crate::packet::{Family, number};
 use crate::policy::{Direction, EffectiveGroup, EffectiveRule, RulePeer, SecurityPolicy};
-use crate::scalar::Traffic;
+use crate::scalar::{Intervals, Traffic};
 
 /// A live security group.
 #[derive(Debug, Clone, PartialEq, Eq)]

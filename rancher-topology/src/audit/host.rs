@@ -8,14 +8,14 @@ use super::essential::{Essential, essentials};
 use crate::document::Provider;
 use crate::flow::{FlowEndpoint, FlowGraph, FlowId};
 use crate::netfilter::{
-    AddressSet, Comparison, Condition, Difference, Filter, Hook, HostFacts, HostInterface, InterfacePattern,
-    Kind, Known, Packet, Refusals, Rule, RuleSet, Target, Trace, Tracer, Verdict,
+    AddressSet, Comparison, Condition, Difference, Filter, Hook, HostFacts, HostInterface, Known, Packet,
+    Refusals, Rule, RuleSet, Target, Trace, Tracer, Verdict,
 };
-use crate::packet::{Family, Field, Intervals, State, number};
+use crate::packet::{Family, Field, State, number};
 use crate::policy::{
     DirectRouting, HostAdmission, HostPolicy, Reason, SecurityPolicy, host_policies, published_ports,
 };
-use crate::scalar::Ports;
+use crate::scalar::{DifferenceKind, InterfacePattern, Intervals, Ports};
 use crate::topology::{NodeId, SubnetId, Topology, Wireguard};
 
 /// The maximum number of rules to test for removal.
@@ -264,7 +264,7 @@ pub fn host(
     let (mut differences, whole) = audit.differences(&policy, carrier.as_deref());
     let needs = needs(topology, flows, node, family);
     for difference in &mut differences {
-        if matches!(difference.packets.kind, Kind::Refuses | Kind::MayRefuse) {
+        if matches!(difference.packets.kind, DifferenceKind::Refuses | DifferenceKind::MayRefuse) {
             difference.needed_by = needed_by(&policy, &admission, &needs, &difference.packets.packets);
         }
     }
@@ -276,7 +276,7 @@ pub fn host(
     };
     if !has_lease {
         differences.retain(|one| {
-            !matches!(one.packets.kind, Kind::Refuses | Kind::MayRefuse)
+            !matches!(one.packets.kind, DifferenceKind::Refuses | DifferenceKind::MayRefuse)
                 || !admission.is_of_dhcp(&one.packets.packets)
         });
     }
@@ -349,7 +349,7 @@ impl Audit<'_> {
         let mut compared = Comparison::except(self.rules, self.facts, inbound, space, expected, &open);
         let mut found = Vec::new();
         let mut whole = true;
-        for kind in Kind::ALL {
+        for kind in DifferenceKind::ALL {
             let (of_kind, all) = compared.differences(kind);
             whole &= all;
             found.extend(of_kind.into_iter().map(|packets| HostDifference {
@@ -386,7 +386,7 @@ impl Audit<'_> {
             return Vec::new();
         }
         let mut compared = Comparison::of(self.rules, self.facts, self.inbound, &asked, &asked);
-        let refused = compared.differences(Kind::Refuses).0;
+        let refused = compared.differences(DifferenceKind::Refuses).0;
         let mut found = Vec::new();
         for packets in all {
             let of_port = || refused.iter().filter(|one| overlap(&one.packets, &packets));
@@ -400,7 +400,7 @@ impl Audit<'_> {
             }
             found.push(HostDifference {
                 trace: self.tracer.follow(&example),
-                packets: Difference { kind: Kind::MayRefuse, packets, example },
+                packets: Difference { kind: DifferenceKind::MayRefuse, packets, example },
                 needed_by: vec![NeededBy::Routed],
             });
         }
@@ -424,7 +424,11 @@ impl Audit<'_> {
             let Some(example) = refused.first().filter(|_| is_refused).cloned() else { continue };
             found.push(HostDifference {
                 trace: self.tracer.follow_in(&example, one.state, one.hook),
-                packets: Difference { kind: Kind::Refuses, packets: one.packets(&refused), example },
+                packets: Difference {
+                    kind: DifferenceKind::Refuses,
+                    packets: one.packets(&refused),
+                    example,
+                },
                 needed_by: vec![one.reason],
             });
         }
@@ -436,7 +440,7 @@ impl Audit<'_> {
     fn unneeded(&mut self, differences: &[HostDifference]) -> (Vec<Unneeded>, bool) {
         let beyond: Vec<Known> = differences
             .iter()
-            .filter(|one| matches!(one.packets.kind, Kind::Admits | Kind::MayAdmit))
+            .filter(|one| matches!(one.packets.kind, DifferenceKind::Admits | DifferenceKind::MayAdmit))
             .map(|one| one.packets.packets.clone())
             .collect();
         if beyond.is_empty() {

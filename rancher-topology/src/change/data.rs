@@ -1,19 +1,16 @@
 //! Stored data that a service no longer finds, or can no longer read.
 //!
-//! It adds to `rollout::fates` what only two topologies show, such as another version of a database.
+//! It adds to `fates` what only two topologies show, such as another version of a database.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ends::Matched;
 use super::successors::successors;
 use super::{DataChange, DataRisk, PlacementChange, kept};
+use super::{Fate, Folder, fates, replicates, services_on};
 use crate::document::Quorum;
-use crate::product::{
-    DataFolder, ImageMismatch, Kept, Server, contains, data_folders, is_disposable, stored_data,
-    written_volumes,
-};
-use crate::rollout::{Fate, Folder, fates, replicates, services_on};
-use crate::topology::{NodeId, ServiceId, Topology};
+use crate::product::{DataFolder, ImageMismatch, Kept, Server, data_folders, is_disposable, stored_data};
+use crate::topology::{NodeId, ServiceId, Topology, contains, written_volumes};
 
 /// Returns the changes to stored data, and the fates of the folders that the old nodes would report.
 pub(super) fn data(
@@ -316,7 +313,10 @@ fn other_image(
 ) -> Option<DataChange> {
     let mismatch = ImageMismatch::between(&Server::of(old, before)?, &Server::of(new, after)?)?;
     let remedy = if mismatch.kind.stops_deployment() { mismatch.advice.clone() } else { None };
-    let risk =
-        DataRisk::OtherVersion { from: old[before].image.clone(), to: new[after].image.clone(), remedy };
+    let risk = DataRisk::OtherVersion {
+        from: old[before].image()?.to_owned(),
+        to: new[after].image()?.to_owned(),
+        remedy,
+    };
     Some(DataChange { service: after, folder, risk, mismatch: Some(mismatch) })
 }

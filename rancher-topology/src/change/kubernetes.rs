@@ -6,7 +6,7 @@ use std::mem::discriminant;
 
 use serde_json::Value;
 
-use crate::rollout::earlier_nodes;
+use super::earlier_nodes;
 use crate::topology::{Kubernetes, Rancher, Topology};
 
 /// Returns a sentence for each change that would break the running cluster, with its remedy.

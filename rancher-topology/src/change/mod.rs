@@ -6,9 +6,8 @@
 mod container_firewall;
 mod data;
 mod ends;
+mod fates;
 pub mod kubernetes;
-#[doc(hidden)]
-#[expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
 pub mod named;
 mod placement;
 pub mod resources;
@@ -18,13 +17,16 @@ mod values;
 
 use serde::{Serialize, Serializer};
 
+pub use self::fates::{Fate, Folder, fates};
+pub(crate) use self::fates::{replicates, services_on};
 use self::named::{Comparison, NamedChanges};
+pub use self::placement::earlier_nodes;
 use crate::flow::FlowGraph;
-use crate::netfilter::Kind;
 use crate::policy::{SecurityPolicy, ServiceRange, Services};
-pub use crate::product::{ImageMismatch, MismatchKind};
+use crate::product::ImageMismatch;
 use crate::reach::{Reach, ReachEndpoint};
-use crate::rollout::{Fate, Folder};
+use crate::scalar::DifferenceKind;
+
 use crate::topology::{DatabaseId, LoadBalancerId, NodeId, ServiceId, Topology};
 
 /// The differences between two topologies in images, traffic, placement, stored data, quorums and addresses.
@@ -102,7 +104,7 @@ impl Serialize for Changes {
 #[non_exhaustive]
 pub struct TrafficChange {
     /// The kind of change.
-    pub kind: Kind,
+    pub kind: DifferenceKind,
     /// The sources.
     pub from: Vec<Ends>,
     /// The destinations.
@@ -343,7 +345,7 @@ impl Changes {
         changes
     }
 
-    #[doc(hidden)]
+    /// Returns the changes with names in place of handles, which need neither topology.
     #[must_use]
     pub const fn named(&self) -> &NamedChanges {
         &self.named

@@ -67,3 +67,12 @@ pub(super) fn quorum(old: &Topology, new: &Topology, matched: &Matched) -> Vec<Q
     }
     all
 }
+
+/// Returns the nodes that both topologies have: each node of the new one, and the old one's that it was. A renamed node is the same
+/// one if it keeps its address. A node whose machine Terraform replaces counts as new.
+#[must_use]
+pub fn earlier_nodes(old: &Topology, new: &Topology) -> BTreeMap<NodeId, NodeId> {
+    let pairs = super::Moves::between(old, new).nodes;
+    let lost = super::resources::lost_machines(old, new);
+    pairs.into_iter().filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?))).collect()
+}

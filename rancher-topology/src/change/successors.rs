@@ -1,14 +1,14 @@
 //! Recognises a service with stored data under a new name. Services have no `renamed-from`.
 //!
-//! It needs both topologies, so `rollout::fates` does not know it.
+//! It needs both topologies, so `fates` does not know it.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ends::Matched;
-use crate::product::{named_or_recognised, stored_data, written_volumes};
+use crate::product::{named_or_recognised, stored_data};
 use crate::scalar::Image;
-use crate::topology::{NodeId, Service, ServiceId, Topology, TrafficTarget};
+use crate::topology::{NodeId, Runtime, Service, ServiceId, Topology, TrafficTarget, written_volumes};
 
 /// Pairs each removed service that has stored data with the new service that takes its place, if there is one.
 pub(super) fn successors(old: &Topology, new: &Topology, matched: &Matched) -> Vec<(ServiceId, ServiceId)> {
@@ -61,9 +61,9 @@ impl<'t> Traits<'t> {
             id,
             service,
             product: named_or_recognised(topology, id).map(|product| product.title.as_str()),
-            program: match &service.process {
-                Some(process) => service.command.first().unwrap_or(&process.unit),
-                None => Image::of(&service.image).path(),
+            program: match &service.runtime {
+                Runtime::Process(process) => service.command.first().unwrap_or(&process.unit),
+                Runtime::Container(container) => Image::of(&container.image).path(),
             },
             volumes: written_volumes(service).collect(),
             clients: topology.services.iter().filter(is_client).map(|own| own.name.as_str()).collect(),
@@ -99,7 +99,7 @@ impl<'t> Traits<'t> {
                 .any(|node| is.placement.contains(node));
             let same_host_port =
                 was.publish.iter().any(|own| is.publish.iter().any(|port| port.host == own.host));
-            [same_source, same_client, same_node, same_host_port, same_target, was.image == is.image]
+            [same_source, same_client, same_node, same_host_port, same_target, was.image() == is.image()]
         })
     }
 }

@@ -6,9 +6,9 @@ use super::ends::Matched;
 use super::{Ends, Example, Life, ListeningChange, TrafficChange};
 use crate::document::Provider;
 use crate::flow::ConnectionEndpoint;
-use crate::netfilter::Kind;
 use crate::policy::{Passing, Services};
 use crate::reach::{Class, Matrix, Owner, ReachEndpoint, as_one};
+use crate::scalar::DifferenceKind;
 use crate::topology::Topology;
 
 /// The endpoints of two topologies, grouped if they are equivalent in both.
@@ -30,7 +30,7 @@ struct JointClass {
 /// A traffic change without its sources and destinations.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Effect {
-    kind: Kind,
+    kind: DifferenceKind,
     services: Services,
     listening: Option<Vec<String>>,
 }
@@ -118,8 +118,8 @@ impl<'t> Joint<'t> {
     }
 
     /// Splits the changed ports of a destination by listener.
-    fn effects(&self, kind: Kind, to: &JointClass, services: &Services) -> Vec<Effect> {
-        let (topology, class) = if matches!(kind, Kind::Admits | Kind::MayAdmit) {
+    fn effects(&self, kind: DifferenceKind, to: &JointClass, services: &Services) -> Vec<Effect> {
+        let (topology, class) = if matches!(kind, DifferenceKind::Admits | DifferenceKind::MayAdmit) {
             (self.new, to.after.map(|at| &self.after.classes()[at]))
         } else {
             (self.old, to.before.map(|at| &self.before.classes()[at]))
@@ -238,15 +238,15 @@ fn addresses(before: &Matrix, after: &Matrix) -> Vec<JointClass> {
 }
 
 /// Returns the changed ports by kind of change. Ports that are possibly allowed in both count as unchanged.
-fn compare(before: &Passing, after: &Passing) -> impl Iterator<Item = (Kind, Services)> {
+fn compare(before: &Passing, after: &Passing) -> impl Iterator<Item = (DifferenceKind, Services)> {
     let both = |one: &Services, other: &Services| one.intersection(other);
     let may_admit = after.possible.difference(&before.all()).union(&both(&after.certain, &before.possible));
     let may_refuse = before.possible.difference(&after.all()).union(&both(&before.certain, &after.possible));
     let all = [
-        (Kind::Admits, after.certain.difference(&before.all())),
-        (Kind::Refuses, before.certain.difference(&after.all())),
-        (Kind::MayAdmit, may_admit),
-        (Kind::MayRefuse, may_refuse),
+        (DifferenceKind::Admits, after.certain.difference(&before.all())),
+        (DifferenceKind::Refuses, before.certain.difference(&after.all())),
+        (DifferenceKind::MayAdmit, may_admit),
+        (DifferenceKind::MayRefuse, may_refuse),
     ];
     all.into_iter().filter(|(_, services)| !services.is_empty())
 }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
+
 use super::ValueChange;
 use super::ends::{Matched, by_key};
 use crate::document::Scheme;
@@ -16,13 +18,12 @@ pub(super) fn images(old: &Topology, new: &Topology, matched: &Matched) -> Vec<V
     let mut changes = Vec::new();
     for (before, after) in super::kept(&matched.services) {
         let (before, after) = (&old[before], &new[after]);
-        // A host process has no image, and a tunnel has its service's image.
-        if before.image != after.image && !after.kind.is_tunnel() {
-            let image = |image: &String| Some(image.clone()).filter(|image| !image.is_empty());
+        // A tunnel has its service's image.
+        if before.image() != after.image() && !after.kind.is_tunnel() {
             changes.push(ValueChange {
                 what: after.name.to_string(),
-                before: image(&before.image),
-                after: image(&after.image),
+                before: before.image().map(str::to_owned),
+                after: after.image().map(str::to_owned),
             });
         }
     }
@@ -53,7 +54,7 @@ pub(super) fn addresses(old: &Topology, new: &Topology, matched: &Matched) -> Ve
                     .into_iter()
                     .filter(|(is, _)| *is);
                 let mtu = own.mtu.map(|bytes| format!("MTU {bytes}"));
-                ranges.chain(kinds.map(|(_, word)| word.to_owned())).chain(mtu).collect::<Vec<_>>().join(", ")
+                ranges.chain(kinds.map(|(_, word)| word.to_owned())).chain(mtu).join(", ")
             },
         );
     }

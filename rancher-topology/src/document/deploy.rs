@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Deploy {
-    /// `deploy` or the rendered playbook connects over ssh. `ssh` is a synonym of this value. On AWS,
+    /// `deploy` or the rendered playbook connects over ssh. `ansible` is a synonym of this value. On AWS,
     /// Terraform creates the nodes with nothing installed.
-    #[serde(alias = "ssh")]
-    Ansible,
+    #[serde(alias = "ansible")]
+    Ssh,
     /// AWS Systems Manager. Nodes install themselves at their first boot, and need no SSH.
     SystemsManager,
 }
@@ -21,7 +21,7 @@ pub enum Deploy {
 impl fmt::Display for Deploy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
-            Self::Ansible => "ansible",
+            Self::Ssh => "ssh",
             Self::SystemsManager => "systems-manager",
         })
     }

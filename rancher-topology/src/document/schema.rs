@@ -166,7 +166,7 @@ pub(super) fn build(generator: &mut SchemaGenerator) -> Schema {
 
 /// The tool for deployments, also under its second name.
 pub(super) fn deploy(generator: &mut SchemaGenerator) -> Schema {
-    json_schema!({ "anyOf": [{ "const": "ssh" }, generator.subschema_for::<Option<super::Deploy>>()] })
+    json_schema!({ "anyOf": [{ "const": "ansible" }, generator.subschema_for::<Option<super::Deploy>>()] })
 }
 
 /// A backup, also as its schedule.

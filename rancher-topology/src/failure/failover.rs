@@ -46,7 +46,6 @@ impl Simulation<'_> {
     }
 
     /// Returns the nodes of a load balancer at which visitors arrive.
-    #[doc(hidden)]
     #[must_use]
     pub fn visited_nodes(&self, balancer: LoadBalancerId) -> Vec<NodeId> {
         let topology = self.topology;

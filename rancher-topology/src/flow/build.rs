@@ -368,10 +368,7 @@ pub(super) fn on_loopback(topology: &Topology, server: ServiceId, ports: Ports) 
 
 /// The overlays that a service's network namespace is in.
 fn overlays(topology: &Topology, service: ServiceId) -> &[OverlayId] {
-    match &topology[topology.namespace_service(service)].network {
-        ServiceNetwork::Bridge { overlays } | ServiceNetwork::Overlays(overlays) => overlays,
-        ServiceNetwork::Host | ServiceNetwork::Of(_) => &[],
-    }
+    topology[topology.namespace_service(service)].network.overlays()
 }
 
 fn pools_of(topology: &Topology, targets: &[NodeId]) -> Vec<PoolId> {

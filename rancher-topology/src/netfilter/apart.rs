@@ -14,7 +14,8 @@ use super::rule_set::{Chain, Condition, Loaded, Rule, RuleSet, Target};
 use super::unchanged::Index;
 use super::unfolded::unfolded;
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals, Known, State};
+use crate::packet::{Family, Field, Known, State};
+use crate::scalar::Intervals;
 
 /// The built-in chains that are not proven equivalent in isolation.
 #[derive(Debug, Clone, Default)]

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use super::apart::{self, Apart, Rules};
-use super::comparison::{Difference, Kind};
+use super::comparison::Difference;
 use super::facts::HostFacts;
 use super::filter::Packet;
 use super::hook::ChainOf;
@@ -14,9 +14,10 @@ use super::rule_set::{Rule, RuleSet};
 use super::sent::{self, Answers, Elsewhere, SentTo};
 use super::unchanged::settled;
 use super::unfolded::unfolded;
-use super::{Hook, InterfacePattern, Known, conntrack, example};
+use super::{Hook, Known, conntrack, example};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals, Set, State, number};
+use crate::packet::{Family, Field, Set, State, number};
+use crate::scalar::{DifferenceKind, InterfacePattern, Intervals};
 
 /// The comparison of two rule sets of one family.
 pub struct Change {
@@ -218,7 +219,7 @@ impl Change {
         change.list_leaves();
         change.unclear = all_kinds.iter().any(|leaf| leaf & UNCLEAR != 0)
             || change.answered().any(|answer| answer.pairs.is_empty());
-        if !equal && !Kind::ALL.into_iter().any(|kind| change.has(kind)) {
+        if !equal && !DifferenceKind::ALL.into_iter().any(|kind| change.has(kind)) {
             change.may_differ_in.push(Unfollowed::Martians);
         }
         change
@@ -338,13 +339,13 @@ impl Change {
 
     /// Returns true if there is a difference of this kind.
     #[must_use]
-    pub fn has(&self, kind: Kind) -> bool {
+    pub fn has(&self, kind: DifferenceKind) -> bool {
         self.kinds.iter().any(|leaf| is_of(*leaf, kind))
     }
 
     /// Returns the differences of one kind, and true if the list is complete. A packet that may be newly allowed or
     /// newly blocked appears under both kinds.
-    pub fn differences(&mut self, kind: Kind) -> (Vec<Difference>, bool) {
+    pub fn differences(&mut self, kind: DifferenceKind) -> (Vec<Difference>, bool) {
         if !self.has(kind) {
             return (Vec::new(), true);
         }
@@ -491,12 +492,12 @@ fn both(one: &Known, other: &Known) -> Option<Known> {
 }
 
 /// Returns true if a leaf has this kind of difference.
-const fn is_of(leaf: u32, kind: Kind) -> bool {
+const fn is_of(leaf: u32, kind: DifferenceKind) -> bool {
     match kind {
-        Kind::Admits => leaf == ADMITS,
-        Kind::Refuses => leaf == REFUSES,
-        Kind::MayAdmit => leaf != ADMITS && leaf & (ADMITS | MAY_ADMIT) != 0,
-        Kind::MayRefuse => leaf != REFUSES && leaf & (REFUSES | MAY_REFUSE) != 0,
+        DifferenceKind::Admits => leaf == ADMITS,
+        DifferenceKind::Refuses => leaf == REFUSES,
+        DifferenceKind::MayAdmit => leaf != ADMITS && leaf & (ADMITS | MAY_ADMIT) != 0,
+        DifferenceKind::MayRefuse => leaf != REFUSES && leaf & (REFUSES | MAY_REFUSE) != 0,
     }
 }
 

@@ -9,12 +9,13 @@ use super::lower::{Join, Lowering, NO, Shared};
 use super::rule_set::RuleSet;
 use super::{Hook, Known};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals, Set, State};
+use crate::packet::{Family, Field, Set, State};
+use crate::scalar::{DifferenceKind, Intervals};
 
 /// The comparison of a rule set with the intended traffic.
 pub struct Comparison {
     shared: Shared,
-    /// Zero where both agree, otherwise a [`Kind`].
+    /// Zero where both agree, otherwise a [`DifferenceKind`].
     differs: Diagram,
     family: Family,
     inbound: Vec<String>,
@@ -23,50 +24,11 @@ pub struct Comparison {
     of_every_opening: Known,
 }
 
-/// The kinds of difference between a rule set and the intended traffic.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Kind {
-    /// The rule set certainly allows packets that it should block.
-    Admits,
-    /// The rule set certainly blocks packets that it should allow.
-    Refuses,
-    /// The rule set may allow packets that it should block.
-    MayAdmit,
-    /// The rule set may block packets that it should allow.
-    MayRefuse,
-}
-
-impl Kind {
-    /// All kinds.
-    pub const ALL: [Self; 4] = [Self::Admits, Self::Refuses, Self::MayAdmit, Self::MayRefuse];
-
-    /// Returns the label used in output.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Admits => "newly admitted",
-            Self::Refuses => "newly refused",
-            Self::MayAdmit => "possibly newly admitted",
-            Self::MayRefuse => "possibly newly refused",
-        }
-    }
-
-    /// Returns true if the difference is certain.
-    #[must_use]
-    pub const fn is_certain(self) -> bool {
-        matches!(self, Self::Admits | Self::Refuses)
-    }
-
-    pub(super) const fn leaf(self) -> u32 {
-        self as u32 + 1
-    }
-}
-
 /// Packets that a rule set does not treat as intended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Difference {
     /// The kind of difference.
-    pub kind: Kind,
+    pub kind: DifferenceKind,
     /// The packets: every combination of these values. A field that is not there may be anything.
     pub packets: Known,
     /// An example packet.
@@ -108,11 +70,11 @@ impl Comparison {
             }
             let kind = match (verdict, meant.as_leaf()? == 1) {
                 (super::verdict::ADMITTED, true) | (super::verdict::REFUSED, false) => return Some(NO),
-                (super::verdict::ADMITTED, false) => Kind::Admits,
-                (super::verdict::REFUSED, true) => Kind::Refuses,
+                (super::verdict::ADMITTED, false) => DifferenceKind::Admits,
+                (super::verdict::REFUSED, true) => DifferenceKind::Refuses,
                 (other, meant) => {
                     other.as_leaf()?;
-                    if meant { Kind::MayRefuse } else { Kind::MayAdmit }
+                    if meant { DifferenceKind::MayRefuse } else { DifferenceKind::MayAdmit }
                 }
             };
             Some(Diagram::leaf(kind.leaf()))
@@ -141,7 +103,7 @@ impl Comparison {
     }
 
     /// Returns the differences of one kind, and true if the list is complete.
-    pub fn differences(&mut self, kind: Kind) -> (Vec<Difference>, bool) {
+    pub fn differences(&mut self, kind: DifferenceKind) -> (Vec<Difference>, bool) {
         let set = self.shared.space.diagrams.map(self.differs, &mut |leaf| u32::from(leaf == kind.leaf()));
         let (found, all) = self.shared.space.cover(Set(set));
         let differences = found.into_iter().filter_map(|mut packets| {
@@ -197,7 +159,7 @@ impl<'a> Refusals<'a> {
     }
 
     /// Returns true if `fewer` gives every intended packet the same verdict as the full rule set.
-    pub fn are_those_of(&mut self, fewer: &RuleSet) -> bool {
+    pub(crate) fn are_those_of(&mut self, fewer: &RuleSet) -> bool {
         self.verdicts(fewer) == self.refused
     }
 
@@ -252,5 +214,11 @@ fn values_of(field: Field, space: &[Known]) -> Option<Intervals> {
     match ends {
         Some(((first, _), (_, last))) if set.iter().len() > MOST => Some(Intervals::from_to(first, last)),
         _ => Some(set),
+    }
+}
+
+impl DifferenceKind {
+    pub(super) const fn leaf(self) -> u32 {
+        self as u32 + 1
     }
 }

@@ -3,7 +3,8 @@
 //! Sources: `net/netfilter/nf_conntrack_proto_tcp.c` (`tcp_valid_flags`, `tcp_conntracks`), `nf_conntrack_proto_icmp.c`,
 //! `nf_conntrack_proto_icmpv6.c` of Linux.
 
-use crate::packet::{Family, Field, Intervals, Known, State};
+use crate::packet::{Family, Field, Known, State};
+use crate::scalar::Intervals;
 
 const FIN: u8 = 1;
 const SYN: u8 = 2;

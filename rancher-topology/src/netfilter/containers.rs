@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::rule_set::{Condition, InterfacePattern, Rule, RuleSet, Target};
-use crate::packet::{Field, Intervals};
+use super::rule_set::{Condition, Rule, RuleSet, Target};
+use crate::packet::Field;
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// Name prefixes of interfaces that lead to containers, pods or virtual machines.
 const INTERFACES: [&str; 16] = [

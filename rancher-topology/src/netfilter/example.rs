@@ -4,7 +4,8 @@ use super::Known;
 use super::filter::Packet;
 use super::hook::Hook;
 use super::lower::Shared;
-use crate::packet::{Family, Field, Intervals, State};
+use crate::packet::{Family, Field, State};
+use crate::scalar::Intervals;
 
 /// Returns the addresses and interfaces that packets on a path can have, the most ordinary first.
 ///

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-use crate::packet::{Family, Intervals, number};
+use crate::packet::{Family, number};
+use crate::scalar::Intervals;
 
 /// The known facts about a host. Missing facts are not guessed: an answer that depends on one is "possibly".
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -12,7 +12,8 @@ use super::lower::{Join, Lowering, Shared};
 use super::rule_set::RuleSet;
 use super::{Known, Verdict, conntrack};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals, Set, Space, State, Values, number};
+use crate::packet::{Family, Field, Set, Space, State, Values, number};
+use crate::scalar::Intervals;
 
 /// The verdicts of a rule set on one path.
 pub struct Filter {

@@ -1,7 +1,8 @@
 //! The paths of a packet through a host, and the chains that can block it, in traversal order
 //! (`include/uapi/linux/netfilter_ipv4.h`, `enum nf_ip_hook_priorities`).
 
-use crate::packet::{Field, Intervals, Known};
+use crate::packet::{Field, Known};
+use crate::scalar::Intervals;
 
 /// The path of a packet through a host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

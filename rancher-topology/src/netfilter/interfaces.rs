@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::rule_set::InterfacePattern;
-use crate::packet::Intervals;
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// The classes of interfaces. The last class has all names that match no pattern.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -7,8 +7,9 @@ use hashbrown::HashMap;
 use super::filter::Filter;
 use super::lower::Join;
 use super::verdict::Verdict;
+use crate::packet::Field;
 use crate::packet::diagram::{Diagram, Diagrams};
-use crate::packet::{Field, Intervals};
+use crate::scalar::Intervals;
 
 /// Address classes, with a verdict for each pair of classes.
 ///

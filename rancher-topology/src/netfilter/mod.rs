@@ -35,14 +35,14 @@ mod unfolded;
 mod verdict;
 
 pub use change::{Change, Sent, Unfollowed};
-pub use comparison::{Comparison, Difference, Kind, Refusals};
+pub use comparison::{Comparison, Difference, Refusals};
 pub use facts::{AddressSet, Dimension, Entry, HostFacts, HostInterface, HostRoute};
 pub use filter::{Filter, Packet};
 pub use hook::Hook;
 pub use matrix::Matrix;
 pub use rule_set::{
-    AddressKind, Chain, Condition, Counted, FrameKind, InterfacePattern, Loaded, Memory, Policy, Rule,
-    RuleSet, Table, Target, TranslatedTo, Translation,
+    AddressKind, Chain, Condition, Counted, FrameKind, Loaded, Memory, Policy, Rule, RuleSet, Table, Target,
+    TranslatedTo, Translation,
 };
 pub use sent::SentTo;
 pub use trace::{Decision, Trace, Tracer};
@@ -51,8 +51,8 @@ pub use verdict::Verdict;
 pub(crate) use conntrack::questions;
 
 pub use crate::packet::Known;
-use crate::packet::{Field, Intervals, State};
-use crate::scalar::{Ports, Protocol};
+use crate::packet::{Field, State};
+use crate::scalar::{Intervals, Ports, Protocol};
 
 /// The first packets of new connections to some ports, as they arrive: without marks, and for TCP a lone SYN (RFC 9293,
 /// section 3.5).

@@ -1,7 +1,6 @@
 //! The data model of a netfilter rule set: tables, chains and rules. Other modules evaluate it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
@@ -9,7 +8,8 @@ use ipnet::IpNet;
 use super::facts::{AddressSet, HostFacts};
 use super::hook::Hook;
 
-use crate::packet::{Family, Field, Intervals, number};
+use crate::packet::{Family, Field, number};
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// All rules of a host for one address family, as `iptables-save` or `ip6tables-save` prints them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -345,42 +345,6 @@ pub enum Memory {
     Met,
     /// A table of rates (`hashlimit`).
     Table,
-}
-
-/// A pattern for interface names.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum InterfacePattern {
-    /// An exact name.
-    Name(String),
-    /// A name prefix (`eth+`).
-    Prefix(String),
-}
-
-impl InterfacePattern {
-    /// Returns the name, or the prefix without its `+`.
-    pub(super) fn stem(&self) -> &str {
-        let (Self::Name(stem) | Self::Prefix(stem)) = self;
-        stem
-    }
-
-    /// Returns true if the interface with this name matches.
-    #[must_use]
-    pub fn matches(&self, interface: &str) -> bool {
-        match self {
-            Self::Name(name) => name == interface,
-            Self::Prefix(prefix) => interface.starts_with(prefix),
-        }
-    }
-}
-
-/// As iptables writes it: `eth0`, `eth+`.
-impl fmt::Display for InterfacePattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Name(name) => f.write_str(name),
-            Self::Prefix(prefix) => write!(f, "{prefix}+"),
-        }
-    }
 }
 
 /// The kernel's type of an address (`-m addrtype`, `include/uapi/linux/rtnetlink.h`).

@@ -9,7 +9,8 @@ use super::outcome::{Change, Outcome};
 use super::rule_set::{TranslatedTo, Translation};
 use super::verdict;
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Known, Space, State, number};
+use crate::packet::{Field, Known, Space, State, number};
+use crate::scalar::Intervals;
 
 /// The destination of a packet after translation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

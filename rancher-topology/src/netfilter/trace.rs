@@ -12,7 +12,8 @@ use super::lower::{Lowering, Met, Replaced, Shared, View};
 use super::outcome::copied_from;
 use super::rule_set::{Policy, Rule, RuleSet, Target, TranslatedTo, Translation};
 use super::{Hook, Known, Verdict};
-use crate::packet::{Field, Intervals, State, Values, number};
+use crate::packet::{Field, State, Values, number};
+use crate::scalar::Intervals;
 
 /// The path of a packet through the rules.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::diagram::Diagram;
-use super::{Field, Intervals, Known, Set, Space};
+use super::{Field, Known, Set, Space};
+use crate::scalar::Intervals;
 
 /// The most boxes to list. More would be unreadable and slow to find.
 const MOST: usize = 4_096;

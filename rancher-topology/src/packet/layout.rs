@@ -1,7 +1,8 @@
 //! Maps packet fields to diagram bits, and builds diagrams for single fields.
 
 use super::diagram::{Bit, Diagram, Diagrams};
-use super::{Family, Field, Intervals};
+use super::{Family, Field};
+use crate::scalar::Intervals;
 
 /// The bit positions of each field, most significant bit first.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,12 +6,12 @@
 mod cover;
 pub(crate) mod diagram;
 mod field;
-mod intervals;
+
 mod layout;
 mod space;
 
 pub use field::{Family, Field, State, number};
-pub use intervals::Intervals;
+
 pub(crate) use layout::{Layout, Order, Values};
 pub use space::{Known, Set, Space};
 pub(crate) use space::{NO, YES};

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use super::diagram::{Diagram, Diagrams};
-use super::{Family, Field, Intervals, Layout, Order, Values, cover};
+use super::{Family, Field, Layout, Order, Values, cover};
+use crate::scalar::Intervals;
 
 /// Every combination of these values. A field that is not there may be anything.
 pub type Known = BTreeMap<Field, Intervals>;

@@ -144,8 +144,7 @@ impl SecurityPolicy {
     }
 
     /// Returns true if the topology file assigns the member to a group.
-    #[must_use]
-    pub fn is_in_stated_group(&self, member: Member) -> bool {
+    pub(crate) fn is_in_stated_group(&self, member: Member) -> bool {
         self.groups_of(member).iter().any(|group| self[*group].origin == Origin::Stated)
     }
 

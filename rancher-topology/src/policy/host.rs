@@ -9,8 +9,7 @@ use std::sync::Arc;
 use ipnet::{IpNet, Ipv4Net};
 
 use super::groups::{EffectiveRule, GroupRef, Member, RulePeer, SecurityPolicy};
-use crate::netfilter::InterfacePattern;
-use crate::scalar::{Name, Ports, Text, Traffic};
+use crate::scalar::{InterfacePattern, Name, Ports, Text, Traffic};
 use crate::topology::{EditionDefault, SubnetId, Topology};
 
 /// The host firewall policy of a pool. Its nodes are in the same groups, so they share one policy.
@@ -49,8 +48,7 @@ impl HostPolicy {
     }
 
     /// Returns true if an interface is a bridge of containers or virtual machines on the node, judged by its name.
-    #[must_use]
-    pub fn is_guest_interface(&self, name: &str) -> bool {
+    pub(crate) fn is_guest_interface(&self, name: &str) -> bool {
         self.guest_interfaces.iter().any(|pattern| pattern.matches(name))
     }
 }

@@ -11,8 +11,8 @@
 
 use super::host::HostPolicy;
 use crate::netfilter::{HostInterface, Known, questions};
-use crate::packet::{Family, Field, Intervals, number};
-use crate::scalar::Traffic;
+use crate::packet::{Family, Field, number};
+use crate::scalar::{Intervals, Traffic};
 
 /// The packets that a host firewall allows.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,13 +6,13 @@
 
 mod admission;
 pub(crate) mod aws;
-#[doc(hidden)]
 pub mod containers;
 mod direct;
 mod existing;
 mod groups;
 pub(crate) mod haproxy;
 mod host;
+#[cfg(feature = "audit")]
 mod host_packets;
 mod packets;
 mod preserved;
@@ -31,7 +31,9 @@ pub use direct::{DirectRouting, needs_direct_routing};
 pub(crate) use groups::public;
 pub use groups::{EffectiveGroup, EffectiveRule, GroupRef, Member, RulePeer, RulePlace, SecurityPolicy};
 pub use host::{HostPolicy, HostRule, PeerSet, host_policies};
+#[cfg(feature = "audit")]
 pub(crate) use host_packets::of_traffic;
+#[cfg(feature = "audit")]
 pub use host_packets::{HostAdmission, Permission, Reason};
 pub use packets::{EndpointRange, Endpoints, PacketBox, PacketSet, ServiceRange, Services, Side, Unfixed};
 pub use systems_manager::reaches_systems_manager;

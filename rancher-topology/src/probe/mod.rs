@@ -4,7 +4,6 @@
 //! a probe of ten thousand nodes is no load: each node begins with its neighbours in the list of nodes, and all nodes together
 //! cover the whole cluster.
 
-#[doc(hidden)]
 pub mod containers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,12 +13,10 @@ use crate::flow::{
     services_at,
 };
 use crate::policy::{Member, SecurityPolicy, Services};
-use crate::product;
+use crate::product::{self, Question};
 use crate::reach::{Listening, Matrix, Owner, Reach, ReachEndpoint};
 use crate::scalar::{Ports, Protocol};
 use crate::topology::{LoadBalancerId, NodeId, Topology};
-
-pub use crate::product::Question;
 
 /// The most declared connections that a node tries.
 pub const MOST_DECLARED: usize = 60;

@@ -49,7 +49,7 @@ impl<'t> Needs<'t> {
     pub(crate) fn unreachable(&self) -> Vec<Unreachable<'t>> {
         let is_bridged = match &self.owner().network {
             ServiceNetwork::Host => false,
-            ServiceNetwork::Bridge { overlays } if overlays.is_empty() => true,
+            network if network.is_only_bridged() => true,
             _ => return Vec::new(),
         };
         let of_image = self.server.as_ref().and_then(|server| server.image.announce.as_deref());

@@ -47,9 +47,9 @@ pub struct Question {
 /// Returns the probe request for a container port of `service`, or for a host process if `service` is `None`.
 pub(crate) fn question(topology: &Topology, service: Option<ServiceId>, port: u16) -> Option<Question> {
     let Some(id) = service else { return usual(port) };
-    let health = topology[id].health.as_ref().filter(|health| !health.tls);
+    let health = topology[id].health.as_ref().filter(|health| !health.probe.uses_tls());
     if let Some(health) = health
-        && let Probe::Http { port: own, path } = &health.probe
+        && let Probe::Http { port: own, path, .. } = &health.probe
         && *own == port
         && let Some(headers) = topology.probe_headers(&topology[id])
     {
@@ -60,8 +60,12 @@ pub(crate) fn question(topology: &Topology, service: Option<ServiceId>, port: u1
                 path.as_str().replace('\\', "\\\\"),
                 *headers.host
             ),
-            answer: if health.statuses.is_empty() { r"^HTTP/1\.[01] [23]" } else { r"^HTTP/1\.[01] [234]" }
-                .to_owned(),
+            answer: if health.probe.statuses().is_empty() {
+                r"^HTTP/1\.[01] [23]"
+            } else {
+                r"^HTTP/1\.[01] [234]"
+            }
+            .to_owned(),
             is_certain: true,
         });
     }

@@ -1,9 +1,8 @@
 //! The text with which a service is configured on one node: its command, its variables and its files.
 
-use super::contains;
 use super::words::Words;
 use crate::scalar::Text;
-use crate::topology::{EnvironmentValue, NodeId, Service, Topology};
+use crate::topology::{EnvironmentValue, NodeId, Service, Topology, contains};
 
 /// The command, the variables and the files of a service on one node, with references expanded.
 #[derive(Debug)]
@@ -89,7 +88,7 @@ pub(super) fn items(value: &str) -> impl Iterator<Item = &str> {
 pub(super) fn has_hidden_settings(service: &Service) -> bool {
     let is_settings = |volume: &String| {
         let target = volume.split(':').nth(1).unwrap_or_default();
-        let is_of_system = super::is_of_system(target) && !contains("/usr", target);
+        let is_of_system = crate::topology::is_of_system(target) && !contains("/usr", target);
         !is_of_system && (contains("/etc", target) || target.contains("conf"))
     };
     !service.options.env_files.is_empty()

@@ -2,8 +2,10 @@
 
 use super::settings::{Value, settings};
 use super::{Data, Image, Server, recognisable};
-use crate::scalar;
-use crate::topology::{Service, ServiceId, Topology, is_configuration, is_read_only};
+use crate::topology::{
+    DataDisk, Service, ServiceId, Topology, contains, is_configuration, is_read_only, writable_volumes,
+    written_volumes,
+};
 
 /// A folder in a container in which a server stores data.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,60 +72,13 @@ pub(crate) fn data_folders(topology: &Topology, id: ServiceId) -> Vec<DataFolder
     all
 }
 
-/// Operating system paths, which never hold service data. Source: Filesystem Hierarchy Standard 3.0.
-const SYSTEM: [&str; 25] = [
-    "/bin",
-    "/boot",
-    "/dev",
-    "/lib",
-    "/lib64",
-    "/proc",
-    "/run",
-    "/sbin",
-    "/sys",
-    "/tmp",
-    "/usr",
-    "/var/lib/docker",
-    "/var/log",
-    "/var/run",
-    "/var/tmp",
-    "/etc/group",
-    "/etc/hostname",
-    "/etc/hosts",
-    "/etc/localtime",
-    "/etc/machine-id",
-    "/etc/os-release",
-    "/etc/passwd",
-    "/etc/resolv.conf",
-    "/etc/ssl",
-    "/etc/timezone",
-];
-
-/// Returns the writable volumes and the data folders of a service, as host path and container path.
-pub(crate) fn writable_volumes(service: &Service) -> impl Iterator<Item = (&str, &str)> {
-    let parts = service.volumes.iter().filter_map(|volume| {
-        let mut parts = volume.split(':');
-        let (source, target) = (parts.next()?.trim_end_matches('/'), parts.next()?.trim_end_matches('/'));
-        (!is_read_only(volume) && !source.is_empty()).then_some((source, target))
-    });
-    // A host process sees its folders at their own paths.
-    let folders = service.process.iter().flat_map(|process| &process.data);
-    parts.chain(folders.map(|folder| (folder.as_str(), folder.as_str())))
-}
-
-/// Returns the volumes that may hold a service's data, regardless of its product, as host path and container path.
-pub(crate) fn written_volumes(service: &Service) -> impl Iterator<Item = (&str, &str)> {
-    writable_volumes(service)
-        .filter(|(source, _)| !service.is_container() || (!is_of_system(source) && !source.contains(".sock")))
-}
-
 /// Returns the host folders and named volumes where a service can store data, without duplicates and in file order.
 ///
 /// All writable volumes count, except sockets, system folders and the entries of `disposable`. An update stops before
 /// it starts such a service on another node, because the data does not move with it.
 ///
 /// ```
-/// use rancher_topology::rollout::stored_data;
+/// use rancher_topology::product::stored_data;
 ///
 /// let topology = rancher_topology::load("
 /// name: tiny
@@ -169,22 +124,11 @@ pub(crate) fn is_disposable(service: &Service, path: &str) -> bool {
         .is_some_and(|source| service.disposable.iter().any(|own| own == source))
 }
 
-/// Returns whether a path on the node belongs to its operating system.
-pub(crate) fn is_of_system(path: &str) -> bool {
-    SYSTEM.iter().any(|folder| contains(folder, path))
-}
-
-/// Returns whether `other` is `folder` or is inside it.
-pub(crate) fn contains(folder: &str, other: &str) -> bool {
-    other
-        .strip_prefix(folder.trim_end_matches('/'))
-        .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-}
-
 fn of_unknown(service: &Service) -> Vec<DataFolder> {
-    let image = scalar::Image::of(&service.image);
     let images = || recognisable().flat_map(|(_, known)| &known.images);
-    if images().any(|known: &Image| known.length_of_name(image.path()).is_some()) {
+    if let Some(image) = service.image_reference()
+        && images().any(|known: &Image| known.length_of_name(image.path()).is_some())
+    {
         return Vec::new();
     }
     let variables: Vec<&String> =
@@ -289,6 +233,16 @@ fn kept(service: &Service, declared: &[String], path: &str) -> Kept {
     let anonymous = declared.iter().filter_map(|target| Some((around(target)?, 0, Kept::Anonymous)));
     let all = volumes.chain(memory).chain(anonymous);
     all.max_by_key(|(length, rank, _)| (*length, *rank)).map_or(Kept::Container, |(_, _, kept)| kept)
+}
+
+impl DataDisk {
+    /// Returns whether a new machine with this disk finds all data of a service again.
+    pub(crate) fn keeps(&self, topology: &Topology, service: ServiceId) -> bool {
+        stored_data(topology, service).iter().all(|source| self.holds(source))
+            && data_folders(topology, service)
+                .iter()
+                .all(|own| matches!(own.kept, Kept::Volume(..) | Kept::Memory))
+    }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::Needs;
 use crate::document::{Product, ProductFault, ProductVersions};
-use crate::scalar::{ChartVersion, Image, Os};
+use crate::scalar::{ChartVersion, Os};
 use crate::topology::{Service, ServiceId, Topology};
 
 /// The faults of a product that apply with the settings of a service.
@@ -58,7 +58,7 @@ impl<'t> KnownFaults<'t> {
         if !self.has_known_image {
             return None;
         }
-        Image::of(&self.service.image).tag?.split(['-', '_']).next()?.parse().ok()
+        self.service.image_reference()?.tag?.split(['-', '_']).next()?.parse().ok()
     }
 
     /// Returns the program of a host process: the first word of `run` if that is the program, or else its bare name.
@@ -75,7 +75,7 @@ impl<'t> KnownFaults<'t> {
     #[must_use]
     pub fn package(&self) -> Option<&'t str> {
         let package = self.versions.package.as_ref()?.as_str();
-        let packages = &self.service.process.as_ref()?.packages;
+        let packages = &self.service.process()?.packages;
         packages.iter().map(String::as_str).find(|name| *name == package)
     }
 

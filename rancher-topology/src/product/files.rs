@@ -80,7 +80,7 @@ impl<'t> Needs<'t> {
         let is_certain =
             if self.service.is_container() { !self.starts_as_root() } else { self.service.user.is_some() };
         let is_guess = !self.service.is_container() && self.service.user.is_none();
-        let is_run_by_root = is_guess && self.service.process.as_ref().is_some_and(|own| !own.is_packaged);
+        let is_run_by_root = is_guess && self.service.process().is_some_and(|own| !own.is_packaged);
         let user = self.user().filter(|_| is_certain || (file.is_private && !is_run_by_root))?;
         // A name and a number can be the same user, and a host process has more groups than one.
         let is_comparable = file.owner.user() == "0" || file.owner.name().is_some() == user.name().is_some();

@@ -195,7 +195,7 @@ fn series_of(server: &Server<'_>) -> Option<Series> {
 }
 
 fn library_of(server: &Server<'_>) -> Option<&'static ImageLibrary> {
-    let reference = server.reference();
+    let reference = server.reference;
     // A digest alone can name any variant.
     if reference.tag.is_none() && reference.digest.is_some() {
         return None;

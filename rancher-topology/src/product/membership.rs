@@ -7,7 +7,7 @@ use super::configuration::{Configuration, has_hidden_settings, has_secret_settin
 use super::started::{is_script, started};
 use super::{Image, Needs, data_folders, known_images};
 use crate::document::{ProductPeers, ProductSetting, SettingPlace};
-use crate::scalar::{self, Text};
+use crate::scalar::Text;
 use crate::topology::{EnvironmentValue, NodeId, ServiceNetwork, Topology};
 
 /// Stands for a value in `listed-as`.
@@ -84,11 +84,8 @@ impl<'t> Needs<'t> {
     /// Returns whether the product's rows are written for this image, and the file shows all of its settings.
     pub(crate) fn takes_advised_settings(&self) -> bool {
         let service = self.service;
-        let uses_node_addresses = match &service.network {
-            ServiceNetwork::Host => true,
-            ServiceNetwork::Bridge { overlays } => overlays.is_empty(),
-            _ => false,
-        };
+        let uses_node_addresses =
+            service.network == ServiceNetwork::Host || service.network.is_only_bridged();
         let is_visible = !has_hidden_settings(service)
             && !has_secret_settings(service)
             && service.options.entrypoint.is_none()
@@ -109,7 +106,7 @@ impl<'t> Needs<'t> {
         if started(&self.service.arguments()).is_some() {
             return None;
         }
-        let entries = known_images(scalar::Image::of(&self.service.image).path());
+        let entries = known_images(self.service.image_reference()?.path());
         let entry = entries.iter().find(|(product, ..)| product.title == self.facts.title)?;
         Some(entry.2)
     }
@@ -232,7 +229,7 @@ impl<'t> Needs<'t> {
     /// Returns a copy of the topology in which the service has the new variables and command.
     fn topology_with(&self, additions: &Additions<'_>) -> Topology {
         let mut topology = self.topology.clone();
-        let service = &mut topology.services[self.id.position()];
+        let service = &mut topology.parts.services[self.id.position()];
         service.command = additions.command(&service.command);
         for (name, value) in additions.settings.iter().filter_map(Addition::variable) {
             if let Ok(name) = name.parse() {

@@ -1,16 +1,17 @@
 //! Known server products: their ports, data folders and quorum behaviour, and the things that they need.
 //!
-//! `products.yaml` has the facts and their sources. They set defaults only in a service with `product`. For lints,
-//! [`Server::of`] also recognises a product by its image and command.
-//!
-//! `Needs` selects the rows that apply to a service, from its `Configuration`. The defaults in `topology/resolve/products/` and
-//! the lints in `lint/products/` ask it the same questions, so a lint reports what no default has met.
+//! A service names its product with the key `product`, or has an image that is known. Only the key sets defaults.
+//! [`Product::built_in`] has the facts with their sources.
+
+// `Needs` selects the rows of `products.yaml` that apply to a service, from its `Configuration`. The defaults in
+// `resolve/products/` and the lints in `lint/products/` ask it the same questions, so a lint reports what no default has met.
 
 mod announced;
 mod answers;
 mod behind;
 mod configuration;
 mod data;
+mod data_users;
 mod faults;
 mod files;
 mod formats;
@@ -25,6 +26,7 @@ mod server;
 mod settings;
 mod started;
 mod words;
+mod workloads;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -40,10 +42,9 @@ pub use answers::Question;
 pub(crate) use answers::question;
 pub(crate) use behind::{behind, long_sessions};
 pub(crate) use configuration::{Configuration, has_secret_settings};
-pub(crate) use data::{
-    DataFolder, Kept, contains, data_folders, is_disposable, is_of_system, writable_volumes, written_volumes,
-};
+pub(crate) use data::{DataFolder, Kept, data_folders, is_disposable};
 pub use data::{data_without_volume, stored_data};
+pub use data_users::DataUser;
 pub use faults::KnownFaults;
 pub(crate) use files::{Given, GivenBy};
 pub use formats::{ImageMismatch, MismatchKind};

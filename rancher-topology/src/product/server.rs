@@ -17,6 +17,7 @@ pub(crate) struct Server<'t> {
     topology: &'t Topology,
     id: ServiceId,
     settings: Words,
+    pub(super) reference: scalar::Image<'t>,
 }
 
 impl<'t> Server<'t> {
@@ -24,7 +25,7 @@ impl<'t> Server<'t> {
     /// though they use the server's image.
     pub(crate) fn of(topology: &'t Topology, id: ServiceId) -> Option<Self> {
         let service = &topology[id];
-        let reference = scalar::Image::of(&service.image);
+        let reference = service.image_reference()?;
         // The stack of `rancher-1` runs many programs from this image, and always has an external database.
         if topology.rancher_1.is_some() && reference.is("rancher/server") {
             return None;
@@ -45,13 +46,12 @@ impl<'t> Server<'t> {
         });
         let all: Vec<String> = service.arguments().into_iter().chain(variables).collect();
         let settings = Words::of(all.iter().map(String::as_str));
-        Some(Self { product, known, image, topology, id, settings })
+        Some(Self { product, known, image, reference, topology, id, settings })
     }
 
     /// Returns whether the image has a known name under an unknown publisher, who can have chosen other folders.
     pub(crate) fn is_repackaged(&self) -> bool {
-        let reference = scalar::Image::of(&self.topology[self.id].image);
-        let path = reference.path();
+        let path = self.reference.path();
         let publisher = &path[..path.len() - self.image.length_of_name(path).unwrap_or(path.len())];
         !publisher.is_empty() && !publisher.ends_with("library/")
     }
@@ -80,31 +80,27 @@ impl<'t> Server<'t> {
 
     /// Returns the product's major version, if the image tag shows it.
     pub(crate) fn major(&self) -> Option<u32> {
-        self.known.major_version(&self.reference())
+        self.known.major_version(&self.reference)
     }
 
     /// Returns the second number of the version, if the image tag shows it.
     pub(super) fn minor(&self) -> Option<u32> {
-        self.known.numbers_in(self.reference().tag?).nth(1)
+        self.known.numbers_in(self.reference.tag?).nth(1)
     }
 
     pub(super) fn service(&self) -> &'t Service {
         &self.topology[self.id]
     }
 
-    pub(super) fn reference(&self) -> scalar::Image<'t> {
-        scalar::Image::of(&self.service().image)
-    }
-
     /// Returns the name that the image has in the table.
     pub(super) fn image_name(&self) -> &'t str {
-        let path = self.reference().path();
+        let path = self.reference.path();
         &path[path.len() - self.image.length_of_name(path).unwrap_or(path.len())..]
     }
 
     /// Returns the user of the image, if it is known.
     pub(super) fn user(&self) -> Option<&'static ImageUser> {
-        let (reference, name) = (self.reference(), self.image_name());
+        let (reference, name) = (self.reference, self.image_name());
         self.known.users.iter().find(|row| {
             row.names.iter().any(|own| own == name)
                 && row.tag.as_ref().is_none_or(|part| reference.tag.is_some_and(|tag| tag.contains(part)))

@@ -1,5 +1,7 @@
 //! Looks for the words of the product table in the command and the environment of a service.
 
+use itertools::Itertools as _;
+
 /// `command` and `environment` as one lowercase text with normalised whitespace.
 #[derive(Debug)]
 pub(super) struct Words(String);
@@ -46,7 +48,7 @@ fn ends_there(after: &str, word: &str) -> bool {
 }
 
 fn normal(text: &str) -> String {
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    let text = text.split_whitespace().join(" ").to_lowercase();
     [":", "=", ","]
         .iter()
         .fold(text, |text, mark| text.replace(&format!(" {mark}"), mark).replace(&format!("{mark} "), mark))

@@ -16,7 +16,7 @@ use crate::lint::Set;
 use crate::topology::{Rancher1, Topology};
 
 /// The lints for Rancher 1.0 and 1.1 with the cluster manager.
-pub const LINTS: Set = Set {
+pub(crate) const LINTS: Set = Set {
     name: "rancher-1",
     about: "Rancher 1.0 and 1.1 with the cluster manager. The key `rancher-1` enables these lints.",
     applies: |document| document.rancher_1.is_some(),

@@ -42,8 +42,7 @@ impl Release {
     /// Returns whether the release has the cluster manager: v1.0.1 to v1.1.4, and the pre-releases of v1.2.0.
     ///
     /// Source: rancher/rancher, `server/bin/ha`, added in v1.0.1 and removed in v1.2.0.
-    #[must_use]
-    pub fn has_cluster_manager(self) -> bool {
+    pub(crate) fn has_cluster_manager(self) -> bool {
         let before_final = !self.last_is_final && self.numbers == [1, 2, 0];
         (Self::at(1, 0, 1).numbers..=Self::at(1, 1, 4).numbers).contains(&self.numbers) || before_final
     }
@@ -51,8 +50,7 @@ impl Release {
     /// Returns whether the PROXY protocol port for HTTPS (444 by default) supports TLS. True from v1.0.2.
     ///
     /// Source: rancher/rancher, `server/artifacts/compose/docker-compose.yml`, label `ssl.ports`; rancher/rancher#4697.
-    #[must_use]
-    pub fn speaks_tls_behind_proxy_header(self) -> bool {
+    pub(crate) fn speaks_tls_behind_proxy_header(self) -> bool {
         self.numbers >= Self::at(1, 0, 2).numbers
     }
 

@@ -2,6 +2,8 @@
 
 use std::sync::PoisonError;
 
+use itertools::Itertools as _;
+
 use super::answer::{Admitted, Cause, Change, HopKind, ReachEndpoint, Refusal};
 use super::enforcement::Enforcement;
 use super::path::{Path, Question};
@@ -9,8 +11,7 @@ use super::{Reach, words};
 use crate::document::{Provider, Scheme};
 use crate::flow::{ConnectionEndpoint, FlowEndpoint};
 use crate::policy::haproxy::balancer_endpoints;
-use crate::policy::private;
-use crate::policy::{Direction, Endpoints, Member, Passing, Unfixed, Verdict, is_large};
+use crate::policy::{Direction, Endpoints, Member, Passing, Unfixed, Verdict, is_large, private};
 use crate::scalar::Ports;
 use crate::topology::{LoadBalancerId, NodeId, ServiceNetwork};
 
@@ -90,9 +91,8 @@ impl Reach<'_> {
         if senders.is_empty() || receivers.is_empty() {
             return None;
         }
-        let [from, to] = [senders, receivers].map(|nodes| {
-            nodes.iter().map(|node| mesh.endpoint(*node).ip().to_string()).collect::<Vec<_>>().join(" or ")
-        });
+        let [from, to] = [senders, receivers]
+            .map(|nodes| nodes.iter().map(|node| mesh.endpoint(*node).ip().to_string()).join(" or "));
         Some(format!("{from} -> {to}:{}/udp", *mesh.port))
     }
 
@@ -459,7 +459,7 @@ impl Reach<'_> {
             }
             ReachEndpoint::End(ConnectionEndpoint::LoadBalancer(id)) if topology[*id].haproxy.is_some() => {
                 let nodes = topology[*id].haproxy.iter().flat_map(|own| &own.nodes);
-                nodes.map(|node| topology[*node].address.to_string()).collect::<Vec<_>>().join(" or ")
+                nodes.map(|node| topology[*node].address.to_string()).join(" or ")
             }
             _ => self.address(endpoint),
         }

@@ -13,9 +13,8 @@ use ipnet::IpNet;
 use super::Reach;
 use super::answer::ReachEndpoint;
 use crate::flow::{ConnectionEndpoint, PortOwner};
-use crate::packet::Intervals;
 use crate::policy::{Endpoints, HostTraffic, Member, Passing, Services, Verdict};
-use crate::scalar::Ports;
+use crate::scalar::{Intervals, Ports};
 use crate::topology::{MeshId, NodeId, ServiceId, Topology};
 
 /// The maximum number of class pairs to evaluate.

@@ -19,8 +19,6 @@ mod enforcement;
 mod external;
 mod isolation;
 mod matrix;
-#[doc(hidden)]
-#[expect(clippy::must_use_candidate, reason = "the module is not part of the API")]
 pub mod names;
 mod path;
 mod public;

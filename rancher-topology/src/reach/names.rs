@@ -1,4 +1,4 @@
-//! Formatting of endpoints.
+//! The endpoints and the ports of an answer in words.
 
 use std::collections::BTreeMap;
 

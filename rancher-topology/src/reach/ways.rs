@@ -296,12 +296,7 @@ impl Reach<'_> {
         let topology = self.topology;
         let overlays = |instance: InstanceId| {
             let owner = topology.namespace_service(topology[instance].service);
-            match &topology[owner].network {
-                ServiceNetwork::Bridge { overlays } | ServiceNetwork::Overlays(overlays) => {
-                    overlays.as_slice()
-                }
-                ServiceNetwork::Host | ServiceNetwork::Of(_) => &[],
-            }
+            topology[owner].network.overlays()
         };
         let server_service = topology[server].service;
         let overlay = *overlays(client).iter().find(|overlay| {

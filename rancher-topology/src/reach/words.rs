@@ -1,6 +1,7 @@
 //! Describes matching rules, and suggests lines for missing rules.
 
 use ipnet::IpNet;
+use itertools::Itertools as _;
 
 use super::Reach;
 use super::answer::{Admitted, Cause, Change, ReachEndpoint, Refusal};
@@ -8,8 +9,7 @@ use super::path::Question;
 use crate::diagnostic::Span;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::haproxy::balancer_endpoints;
-use crate::policy::yaml;
-use crate::policy::{Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed};
+use crate::policy::{Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed, yaml};
 use crate::scalar::Ports;
 use crate::topology::{External, GroupId, NodeId, Origin, ServiceKind};
 
@@ -218,7 +218,7 @@ fn peer_word(
         match all.as_slice() {
             [one] => one.to_string(),
             [first, .., last] if all.len() > MOST_NETWORKS => around(*first, *last).to_string(),
-            some => format!("[{}]", some.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")),
+            some => format!("[{}]", some.iter().join(", ")),
         }
     };
     match endpoint {
@@ -246,7 +246,7 @@ fn peer_word(
             let peers = reach.gates.narrowest(direction, group, &needed, &allowed);
             match peers.as_slice() {
                 [one] => one.to_string(),
-                some => format!("[{}]", some.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")),
+                some => format!("[{}]", some.iter().join(", ")),
             }
         }
     }

@@ -19,8 +19,7 @@ use crate::topology::{Dependency, NodeId, Service, ServiceId, ServiceNetwork, To
 ///
 /// A client has the server in `traffic-to`, `requires` or `after`, or names it in a variable, command or file. The
 /// owner of a shared network namespace is left out, because it cannot restart alone.
-#[must_use]
-pub fn local_servers(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeSet<Name>> {
+pub(super) fn local_servers(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeSet<Name>> {
     let mut containers: BTreeMap<ServiceId, Vec<Name>> = BTreeMap::new();
     let mut by_host: BTreeMap<String, Vec<ServiceId>> = BTreeMap::new();
     let mut shared_namespaces = BTreeSet::new();
@@ -63,7 +62,7 @@ pub fn local_servers(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeS
 /// Returns the services and jobs that connect to a server, wait for it or share a folder with it.
 #[must_use]
 pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
-    let (own, folders) = (&topology[server], super::stored_data(topology, server));
+    let (own, folders) = (&topology[server], crate::product::stored_data(topology, server));
     let remote = super::dependencies::dependencies(topology);
     let is_local = |id: ServiceId| {
         let hosts = named_hosts(&topology[id]);
@@ -86,8 +85,7 @@ pub fn users_of(topology: &Topology, server: ServiceId) -> BTreeSet<ServiceId> {
 
 /// Caddy and Traefik connect with the dialer of Go, which has no cache of names.
 pub(super) fn resolves_each_time(client: &Service) -> bool {
-    let name = client.image.rsplit('/').next().and_then(|last| last.split([':', '@']).next());
-    matches!(name, Some("caddy" | "traefik"))
+    matches!(client.image_name(), Some("caddy" | "traefik"))
 }
 
 /// Returns the entries of [`local_servers`] whose client can keep an old address.

@@ -1,7 +1,6 @@
 //! The ways in which services depend on their stored data.
 
-use super::replicates;
-use crate::change::{DataChange, Moves};
+use crate::change::{DataChange, Moves, replicates};
 use crate::product::{Server, stored_data};
 use crate::topology::{ServiceId, Topology};
 

@@ -70,7 +70,7 @@ pub(super) fn member_lists(timeline: &Timeline<'_>, moves: &Moves) -> (Vec<Inter
                 continue;
             }
             let reloads = after.get(name) != Some(&false)
-                && new[client].process.as_ref().is_some_and(|own| *own.on_change == OnChange::Reload);
+                && new[client].process().is_some_and(|own| *own.on_change == OnChange::Reload);
             let learns = |node: &NodeId| {
                 let started = timeline.started(client, *node).first().copied();
                 started.or_else(|| timeline.updated(*node).filter(|_| reloads))

@@ -1,28 +1,31 @@
 //! The order in which changes reach the nodes of a cluster.
 //!
-//! `timeline` says when each instance stops and starts. With it, `lists` and `firewalls` check the states between the steps. A
-//! state that they cannot check is an `Unchecked`.
+//! [`order`] sorts the nodes. An [`Outline`] follows the [`Change`] of each node, and finds the interruptions between
+//! them. The other functions tell what an update has to respect. To plan a whole deployment, call `rancher_gen::deploy::plan`.
+
+// `timeline` says when each instance stops and starts. With it, `lists` and `firewalls` check the states between the
+// steps. A state that they cannot check is an `Unchecked`.
 
 mod active;
 mod clients;
 mod data;
 mod dependencies;
-mod fates;
+
 mod firewalls;
 mod gates;
-mod indexes;
+
 mod interruptions;
 mod job_servers;
 mod jobs;
 mod lists;
 mod members;
+mod node_change;
 mod order;
 mod outline;
 mod passwords;
 mod peers;
 mod plan;
-#[doc(hidden)]
-pub mod planning;
+
 mod ports;
 mod reboots;
 mod replacements;
@@ -35,18 +38,24 @@ mod stand_ins;
 mod timeline;
 mod unchecked;
 
-pub use crate::product::stored_data;
 pub use active::{ActiveCheck, active_check};
-pub use clients::{local_servers, may_restart};
+use clients::local_servers;
+pub use clients::{caching_clients, may_restart, users_of};
 pub use data::{DataNeed, data_changes, data_need};
-pub use fates::{Fate, Folder, fates};
-pub(crate) use fates::{replicates, services_on};
+pub use gates::{Gate, GateRule, gates};
 pub use interruptions::{Interruption, Reason};
-pub use jobs::{JobRun, NodeUpdate, Turn, needs_deploy, servers_of_job, turns};
-pub use order::order;
-pub use passwords::initial_secrets;
+pub use job_servers::{AwaitedServer, awaited_servers};
+pub use jobs::{JobRun, servers_of_job};
+pub use node_change::{Change, Effect, ServiceChange};
+pub use order::{order, sequence};
+pub use outline::Outline;
+pub use passwords::{InitialPassword, initial_passwords, initial_secrets, password_scripts};
 pub use peers::peers;
-pub use plan::{Action, ChangedFiles, Containers, Plan, Step, earlier_nodes};
+pub use plan::{Action, ChangedFiles, Containers, Plan, Step, installed_on};
 pub use replacements::replacements;
+pub use rounds::has_rounds;
 pub use settings::Setting;
+pub use shared_data::{DividedData, divided_data};
+pub use sites::{opened_sites, removed_sites};
+pub use spare_nodes::with_jobs_on_spare_nodes;
 pub use unchecked::Unchecked;

@@ -215,3 +215,27 @@ impl Constraints<'_> {
         cycle.iter().min_by_key(key).copied().unwrap_or(0)
     }
 }
+
+/// Like [`order`], with some nodes `first` and some `last`. A new node follows the installed ones of its load balancer.
+#[must_use]
+pub fn sequence(
+    new: &Topology,
+    is_installed: &dyn Fn(NodeId) -> bool,
+    first: &[NodeId],
+    last: &[NodeId],
+) -> Vec<NodeId> {
+    let first: BTreeSet<&NodeId> = first.iter().collect();
+    let last: BTreeMap<&NodeId, usize> = last.iter().zip(0..).collect();
+    let mut all = order(new);
+    all.sort_by_key(|node| (!first.contains(node), last.get(node).copied()));
+    // keepalived advertises only to the peers that it knows. A new node that receives no advertisement takes the virtual address.
+    for (_, balancer) in new.virtual_balancers() {
+        let is_member = |node: &NodeId| balancer.nodes.contains(node);
+        let Some(end) = all.iter().rposition(|node| is_member(node) && is_installed(*node)) else {
+            continue;
+        };
+        all[..=end].sort_by_key(|node| is_member(node) && !is_installed(*node));
+    }
+    agents_last(new, &mut all);
+    all
+}

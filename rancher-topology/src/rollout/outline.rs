@@ -5,13 +5,13 @@ use std::net::Ipv4Addr;
 
 use super::interruptions::interruptions;
 use super::members::losing_voters;
+use super::node_change::{Change, Effect, ServiceChange};
 use super::plan::containers_on;
-use super::planning::{Change, Effect, ServiceChange, switched_ports};
 use super::reboots::Reboot;
 use super::shared_data::DataCopy;
 use super::stand_ins::shared_port;
-use super::{Action, Containers, Fate, Folder, JobRun, Plan, Step, Unchecked, earlier_nodes};
-use crate::change::Moves;
+use super::{Action, Containers, JobRun, Plan, Step, Unchecked};
+use crate::change::{Fate, Folder, Moves, earlier_nodes};
 use crate::scalar::Name;
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -142,7 +142,7 @@ impl<'t> Outline<'t> {
         {
             let change = services.iter().find(|one| one.name == name.as_str() && one.effect.stops());
             let service = &self.new[self.new[instance].service];
-            let is_served = service.publish.is_empty() || switched_ports(service).next().is_some();
+            let is_served = service.publish.is_empty() || service.switched_ports().next().is_some();
             all.start_first.extend(change.filter(|one| one.starts_first && is_served).map(|_| name.clone()));
             if let Some(replacement) = change.and_then(|one| one.replacement) {
                 self.shared_ports.extend(shared_port(self.new, service, replacement));

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Fate, Folder, Interruption, JobRun, Unchecked};
-use crate::change::resources::lost_machines;
-use crate::change::{DataChange, Moves};
+use super::{Interruption, JobRun, Unchecked};
+use crate::change::{DataChange, Fate, Folder};
+
 use crate::scalar::Name;
-use crate::topology::{InstanceId, NodeId, ServiceId, StartedBy, Topology};
+use crate::topology::{InstanceId, NodeId, Process, Service, ServiceId, StartedBy, Topology};
 
 /// The steps that bring a cluster from one topology to another, and what they interrupt.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,15 +114,6 @@ impl Plan {
     }
 }
 
-/// Returns the nodes that both topologies have: each node of the new one, and the old one's that it was. A renamed node is the same
-/// one if it keeps its address. A node whose machine Terraform replaces counts as new.
-#[must_use]
-pub fn earlier_nodes(old: &Topology, new: &Topology) -> BTreeMap<NodeId, NodeId> {
-    let pairs = Moves::between(old, new).nodes;
-    let lost = lost_machines(old, new);
-    pairs.into_iter().filter_map(|(old, new)| Some((new?, old.filter(|id| !lost.contains(id))?))).collect()
-}
-
 /// The containers of a node that its installer starts.
 pub(super) fn containers_on(topology: &Topology, node: NodeId) -> BTreeMap<Name, InstanceId> {
     let own = topology
@@ -139,4 +130,13 @@ fn is_installed(topology: &Topology, service: ServiceId) -> bool {
         StartedBy::Person => !topology[service].is_job() && !topology[service].is_in_pods(),
         StartedBy::Starter(id) => topology[id].replaceable,
     }
+}
+
+/// Returns the containers and processes that the installer of a node keeps running.
+#[must_use]
+pub fn installed_on(topology: &Topology, node: NodeId) -> BTreeMap<Name, &Service> {
+    let all = containers_on(topology, node)
+        .into_iter()
+        .map(|(name, instance)| (name, &topology[topology[instance].service]));
+    all.filter(|(_, service)| service.process().is_none_or(Process::is_installed)).collect()
 }

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::clients::declared_servers;
 use super::local_servers;
+use super::node_change::{Change, Effect, ServiceChange};
 use super::plan::containers_on;
-use super::planning::{Change, Effect, ServiceChange};
 use super::replacements::replacements_on;
 use crate::scalar::Name;
 use crate::topology::{

@@ -1,9 +1,11 @@
 //! The jobs that run on a spare node while a deployment leaves out their own.
 
-use super::{servers_of_job, stored_data};
+use super::servers_of_job;
 use crate::document::{self, Provider};
 use crate::foreign;
-use crate::topology::{MovedJobs, NodeId, ServiceId, Topology, resolve_with};
+use crate::product::stored_data;
+use crate::resolve::{MovedJobs, resolve_with};
+use crate::topology::{NodeId, ServiceId, Topology};
 
 /// Returns the topology with these jobs on their spare nodes, or `None` if no job moves. Its `source` files are not read.
 ///

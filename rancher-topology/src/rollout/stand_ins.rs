@@ -1,6 +1,4 @@
-//! The ports that a stand-in takes over, and the clients that it does not help.
-//!
-//! A stand-in is a container of the new version. It gets the new connections to published ports while the regular one is replaced.
+//! The clients that a stand-in does not help.
 
 use std::collections::BTreeSet;
 
@@ -8,27 +6,12 @@ use super::local_servers;
 use super::plan::{Action, Step, containers_on};
 use super::unchecked::Unchecked;
 use crate::flow::{FlowEndpoint, FlowGraph, Route};
-use crate::scalar::{ListenerProtocol, Protocol, Publish};
-use crate::topology::{LoadBalancerId, Replacement, Service, TargetGroup, Topology};
-
-/// Returns the published ports that lead to the stand-in of a service.
-pub fn switched_ports(service: &Service) -> impl Iterator<Item = &Publish> {
-    let all = service.publish.iter().filter(|_| service.starts_first());
-    all.filter(|own| {
-        own.protocol == Protocol::Tcp && own.host.first() == own.host.last() && !own.is_on_loopback()
-    })
-}
-
-/// Returns whether the requests for a target group can reach the stand-in of a service.
-#[must_use]
-pub fn is_switched(service: &Service, group: &TargetGroup) -> bool {
-    switched_ports(service).any(|own| own.host.contains(group.forward.port))
-        && service.placement.iter().any(|node| group.targets.contains(node))
-}
+use crate::scalar::ListenerProtocol;
+use crate::topology::{LoadBalancerId, Replacement, Service, Topology};
 
 /// Returns whether a load balancer leads the requests of its open connections to the stand-in too.
 fn follows(topology: &Topology, id: LoadBalancerId, service: &Service) -> bool {
-    let mut groups = topology[id].target_groups().filter(|own| is_switched(service, own)).peekable();
+    let mut groups = topology[id].target_groups().filter(|own| service.is_switched(own)).peekable();
     topology[id].haproxy.is_some()
         && groups.peek().is_some()
         && groups.all(|own| matches!(own.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https))
@@ -86,5 +69,5 @@ pub(super) fn doubts(old: &Topology, new: &Topology, steps: &[Step]) -> BTreeSet
 /// Returns the health checks of the proxies that are prepared for the stand-in of a service.
 fn checks(topology: &Topology, service: &Service) -> BTreeSet<String> {
     let groups = topology.haproxies().flat_map(|(id, _)| topology[id].target_groups());
-    groups.filter(|own| is_switched(service, own)).map(|own| own.health_check.to_string()).collect()
+    groups.filter(|own| service.is_switched(own)).map(|own| own.health_check.to_string()).collect()
 }

@@ -113,8 +113,7 @@ impl Engine {
     /// The day on which the support for this version ended, as `2026-05-13`.
     ///
     /// `None` if it had not ended on the day [`Self::CHECKED`].
-    #[must_use]
-    pub fn unsupported_since(&self) -> Option<&'static str> {
+    pub(crate) fn unsupported_since(&self) -> Option<&'static str> {
         let line = DOCKER.iter().find(|line| line.major == self.version.major())?;
         line.supported_until.filter(|day| *day < Self::CHECKED)
     }
@@ -122,8 +121,7 @@ impl Engine {
     /// Returns whether the engine supports API 1.22, which added Compose file format 2 and `tmpfs` (Docker 1.10).
     ///
     /// Source: Docker documentation, "Compose file versions and upgrading"; Docker Engine API version history.
-    #[must_use]
-    pub fn has_api_1_22(&self) -> bool {
+    pub(crate) fn has_api_1_22(&self) -> bool {
         self.version.at_least(1, 10)
     }
 

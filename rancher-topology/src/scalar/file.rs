@@ -31,7 +31,6 @@ impl FileMode {
     pub const READABLE: Self = Self(0o644);
 
     /// Everyone can read and run the file.
-    #[doc(hidden)]
     pub const EXECUTABLE: Self = Self(0o755);
 
     /// Only the owner can read and write the file.

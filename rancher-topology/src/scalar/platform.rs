@@ -89,8 +89,7 @@ impl Os {
     /// The day on which the support ended, as `2026-07-11`.
     ///
     /// `None` if it had not ended on the day [`Platform::CHECKED`].
-    #[must_use]
-    pub fn unsupported_since(self) -> Option<&'static str> {
+    pub(crate) fn unsupported_since(self) -> Option<&'static str> {
         self.platform().supported_until.filter(|day| *day < Platform::CHECKED)
     }
 }

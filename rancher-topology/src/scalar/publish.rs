@@ -30,14 +30,12 @@ impl Publish {
     }
 
     /// Returns the container port that the node port `host` forwards to.
-    #[must_use]
-    pub fn container_port_of(&self, host: u16) -> Option<u16> {
+    pub(crate) fn container_port_of(&self, host: u16) -> Option<u16> {
         self.host.contains(host).then(|| self.container.first() + (host - self.host.first()))
     }
 
     /// Returns whether the port is bound to all IPv4 addresses of the node: the address is unset or `0.0.0.0`.
-    #[must_use]
-    pub fn is_on_every_address(&self) -> bool {
+    pub(crate) fn is_on_every_address(&self) -> bool {
         self.address.is_none_or(|address| address == IpAddr::V4(Ipv4Addr::UNSPECIFIED))
     }
 

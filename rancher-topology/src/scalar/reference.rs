@@ -207,8 +207,7 @@ impl ListenerProtocol {
     }
 
     /// The protocols of the packets.
-    #[must_use]
-    pub const fn transports(self) -> &'static [Protocol] {
+    pub(crate) const fn transports(self) -> &'static [Protocol] {
         match self {
             Self::Tcp | Self::Ssl | Self::Http | Self::Https => &[Protocol::Tcp],
             Self::Udp => &[Protocol::Udp],

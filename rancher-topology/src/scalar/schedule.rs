@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use itertools::Itertools as _;
 use thiserror::Error;
 
 use super::Refusal;
@@ -139,7 +140,7 @@ impl Field {
         if values.len() > usize::from(self.last - self.first) {
             return "*".to_owned();
         }
-        values.iter().map(|value| format!("{value:02}")).collect::<Vec<_>>().join(",")
+        values.iter().map(|value| format!("{value:02}")).join(",")
     }
 }
 
@@ -197,7 +198,7 @@ impl FromStr for Schedule {
     type Err = InvalidSchedule;
 
     fn from_str(text: &str) -> Result<Self, InvalidSchedule> {
-        let written = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let written = text.split_whitespace().join(" ");
         let (zone, fields) = split_zone(&written)?;
         let is_nickname = |name: &str| name[1..].eq_ignore_ascii_case(fields.trim_prefix('@'));
         let fields = NICKNAMES.iter().find(|(name, _)| is_nickname(name)).map_or(fields, |(_, own)| own);
@@ -210,7 +211,7 @@ impl FromStr for Schedule {
         };
         let (minutes, hours) = (MINUTE.values(minute)?, HOUR.values(hour)?);
         let time = format!("{}:{}:00", HOUR.component(&hours), MINUTE.component(&minutes));
-        let time = std::iter::once(time.as_str()).chain(zone).collect::<Vec<_>>().join(" ");
+        let time = std::iter::once(time.as_str()).chain(zone).join(" ");
         let (days, months, weekdays) = (DAY.values(day)?, MONTH.values(month)?, WEEKDAY.values(weekday)?);
         let names: Vec<&str> = (1..=7u8)
             .filter(|day| weekdays.contains(day) || weekdays.contains(&(day % 7)))

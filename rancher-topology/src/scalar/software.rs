@@ -22,8 +22,7 @@ impl Version {
     }
 
     /// Returns whether only the major version was written.
-    #[must_use]
-    pub fn is_major_only(&self) -> bool {
+    pub(crate) fn is_major_only(&self) -> bool {
         !self.text.contains('.')
     }
 
@@ -123,8 +122,7 @@ impl DatabaseEngine {
     }
 
     /// The port that clients use by default.
-    #[must_use]
-    pub fn default_port(&self) -> u16 {
+    pub(crate) fn default_port(&self) -> u16 {
         match self.product {
             "postgres" => 5432,
             "redis" | "valkey" => 6379,
@@ -138,8 +136,7 @@ impl DatabaseEngine {
     }
 
     /// Returns whether RDS, or ElastiCache for a cache, offers this version.
-    #[must_use]
-    pub fn on_rds(&self) -> OnRds {
+    pub(crate) fn on_rds(&self) -> OnRds {
         let line = self.line_numbers();
         let lines = self.lines_on_rds();
         if lines.contains(&line) {

@@ -20,10 +20,15 @@ use crate::topology::Topology;
 /// A value of the resolved topology.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Shown {
+    /// A string.
     Text(String),
+    /// A whole number.
     Number(u64),
+    /// `true` or `false`.
     Truth(bool),
+    /// A list.
     List(Vec<Shown>),
+    /// Keys with their values, in the order of the topology file's reference.
     Map(Vec<(String, Shown)>),
     /// A default and its reason.
     Assumed(Box<Shown>, String),

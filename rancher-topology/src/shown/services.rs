@@ -21,15 +21,15 @@ pub(super) fn service(topology: &Topology, id: ServiceId, replacement: Replaceme
         own.list("requires", service.requires.iter().map(|needed| text(&needed.word)));
         return own.done();
     }
-    if let Some(process) = &service.process {
+    if let Some(process) = service.process() {
         own.add("unit", text(&process.unit));
         own.list("packages", process.packages.iter().map(text));
         own.add("on-change", known(&process.on_change, word));
         let is_default = service.product.as_ref().is_some_and(|product| !product.data.is_empty());
         own.list("data", process.data.iter().map(|folder| of_product(is_default, text(folder))));
     } else {
-        own.add("image", text(&service.image));
-        own.maybe("build", service.build.as_ref().map(build));
+        own.maybe("image", service.image().map(|image| text(&image)));
+        own.maybe("build", service.build().map(build));
     }
     own.maybe("user", service.user.as_ref().map(text));
     own.list(if service.is_container() { "command" } else { "run" }, service.command.iter().map(text));
@@ -102,15 +102,20 @@ fn network(topology: &Topology, service: &Service, own: &mut Fields) {
     match &service.network {
         ServiceNetwork::Of(owner) => own.add("network-of", text(&topology[*owner].name)),
         ServiceNetwork::Host => own.add("network", Shown::List(vec![text("host")])),
-        ServiceNetwork::Bridge { .. } if service.in_service_network || !service.bridges.is_empty() => {
-            let bridges = service.bridges.iter().map(|id| text(&topology[*id].name));
+        ServiceNetwork::Services { bridges } | ServiceNetwork::Bridges(bridges) => {
+            let bridges = bridges.iter().map(|id| text(&topology[*id].name));
             own.list(
                 "network",
-                service.in_service_network.then(|| text("service network")).into_iter().chain(bridges),
+                service
+                    .network
+                    .has_service_network()
+                    .then(|| text("service network"))
+                    .into_iter()
+                    .chain(bridges),
             );
         }
-        network if network.is_none() => own.add("network", Shown::List(vec![text("none")])),
-        ServiceNetwork::Bridge { overlays } => {
+        ServiceNetwork::None => own.add("network", Shown::List(vec![text("none")])),
+        ServiceNetwork::DefaultBridge { overlays } => {
             let overlays = overlays.iter().map(|id| text(&topology[*id].name));
             own.add("network", Shown::List(std::iter::once(text("bridge")).chain(overlays).collect()));
         }
@@ -169,7 +174,7 @@ fn container_options(service: &Service, own: &mut Fields) {
         own.done()
     });
     own.list("secrets", secrets);
-    if let Some(registry) = &service.registry {
+    if let Some(registry) = service.registry() {
         let mut login = Fields::default();
         login.add("host", text(&registry.host));
         login.add("user", text(&registry.user));
@@ -224,7 +229,7 @@ fn health(health: &Health, headers: Option<ProbeHeaders>) -> Shown {
     let mut own = Fields::default();
     match &health.probe {
         Probe::Tcp { port } => own.add("tcp", number(port)),
-        Probe::Http { port, path } => own.add("http", text(&format!(":{port}{path}"))),
+        Probe::Http { port, path, .. } => own.add("http", text(&format!(":{port}{path}"))),
         Probe::Command { .. } if health.is_of_image() => own.truth("image", true),
         Probe::Command { arguments } => own.list("command", arguments.iter().map(text)),
     }
@@ -234,8 +239,8 @@ fn health(health: &Health, headers: Option<ProbeHeaders>) -> Shown {
             own.add("x-forwarded-proto", text("https"));
         }
     }
-    own.list("status", health.statuses.iter().map(number));
-    if health.tls {
+    own.list("status", health.probe.statuses().iter().map(number));
+    if health.probe.uses_tls() {
         own.truth("tls", true);
     }
     own.add("interval", known(&health.interval, text));

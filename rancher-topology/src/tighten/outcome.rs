@@ -45,8 +45,7 @@ impl Tightened {
     }
 
     /// Returns true if manual changes remain, for example because of a YAML alias or an exceeded quota.
-    #[must_use]
-    pub fn needs_a_person(&self) -> bool {
+    pub(crate) fn needs_a_person(&self) -> bool {
         let by_hand = self.kept.iter().any(|kept| kept.because == Because::Text);
         !self.finished || by_hand || !self.missing.is_empty() || !self.crowded.is_empty()
     }

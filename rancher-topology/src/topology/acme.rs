@@ -40,7 +40,7 @@ pub struct AcmeDns {
 
 impl Acme {
     /// The directory of Let's Encrypt.
-    pub const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
+    pub(crate) const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
     /// The path of the script that orders the certificates.
     pub const SCRIPT: &str = "/etc/haproxy/acme.sh";
     /// The path of the script's settings.
@@ -87,7 +87,6 @@ impl Topology {
     }
 
     /// Returns those of a node's ordered domains that the authority may be able to check on port 80.
-    #[doc(hidden)]
     #[must_use]
     pub fn provable_by_http(&self, node: NodeId) -> BTreeSet<String> {
         let mut names = BTreeSet::new();

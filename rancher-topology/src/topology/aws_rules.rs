@@ -14,8 +14,8 @@ use super::{Listener, ListenerRule, TargetGroup};
 use crate::scalar::DnsName;
 
 /// Source: "Quotas for your Application Load Balancers", condition values per rule, and match evaluations per condition.
-pub(super) const MOST_VALUES_OF_A_RULE: usize = 5;
-pub(super) const MOST_VALUES_OF_A_CONDITION: usize = 3;
+pub(crate) const MOST_VALUES_OF_A_RULE: usize = 5;
+pub(crate) const MOST_VALUES_OF_A_CONDITION: usize = 3;
 
 const FORBIDDEN: u16 = 403;
 

@@ -84,11 +84,9 @@ impl Archive {
     pub const TIMEOUT: u32 = 45;
 
     /// The folder on a member with a file for each secret.
-    #[doc(hidden)]
-    pub const SECRETS_FOLDER: &'static str = "/etc/patroni/archive";
+    pub(crate) const SECRETS_FOLDER: &'static str = "/etc/patroni/archive";
 
     /// Returns the name of the file for a secret such as `BACKUP_SSH_KEY`.
-    #[doc(hidden)]
     #[must_use]
     pub fn file_of_secret(secret: &str) -> String {
         secret.trim_start_matches("BACKUP_").to_ascii_lowercase().replace('_', "-")
@@ -112,12 +110,11 @@ impl Backups {
     pub const PASSWORD: &str = "BACKUP_PASSWORD";
 
     /// The secrets for the password and for each kind of login.
-    #[doc(hidden)]
     pub const SECRETS: [&str; 4] =
         [Self::PASSWORD, "BACKUP_ACCESS_KEY_ID", "BACKUP_SECRET_ACCESS_KEY", "BACKUP_SSH_KEY"];
 }
 
-pub(super) fn secret_with(suffix: Option<&Name>, secret: &str) -> String {
+pub(crate) fn secret_with(suffix: Option<&Name>, secret: &str) -> String {
     match suffix {
         Some(suffix) => format!("{secret}_{suffix}"),
         None => secret.to_owned(),
@@ -134,7 +131,7 @@ impl Backup {
     /// Returns the position of the entry of `folders` that is `path`, or contains it.
     #[must_use]
     pub fn folder_with(&self, path: &str) -> Option<usize> {
-        self.folders.iter().position(|folder| crate::product::contains(folder, path))
+        self.folders.iter().position(|folder| super::contains(folder, path))
     }
 
     /// Returns true if a restore needs the running server.

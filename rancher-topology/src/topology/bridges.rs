@@ -1,7 +1,7 @@
 //! The bridge networks of a node, and the names by which containers find each other there.
 //!
-//! A service in bridges is still `ServiceNetwork::Bridge`. Flows, `reach` and lints ask these functions which services share a
-//! network or have no route, and outputs ask `Bridge::is_created`.
+//! Flows, `reach` and lints ask these functions which services share a network or have no route, and outputs ask
+//! `Bridge::is_created`.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -73,7 +73,7 @@ impl Bridge {
 }
 
 /// Returns the FNV-1a hash of a text. Names and ranges on installed nodes depend on it, so it must never change.
-pub(super) fn digest(text: &str) -> u64 {
+pub(crate) fn digest(text: &str) -> u64 {
     text.bytes()
         .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
@@ -91,7 +91,7 @@ impl Topology {
     /// Returns the entries of `bridges` that a service's containers are in, directly or through `network-of`.
     #[must_use]
     pub fn bridges_of(&self, service: ServiceId) -> &[BridgeId] {
-        &self[self.namespace_service(service)].bridges
+        self[self.namespace_service(service)].network.bridges()
     }
 
     /// Returns the first entry of `bridges` that both services are in.
@@ -101,7 +101,6 @@ impl Topology {
     }
 
     /// Returns whether the containers of two services on one node find each other by name.
-    #[doc(hidden)]
     #[must_use]
     pub fn share_names(&self, one: ServiceId, other: ServiceId) -> bool {
         self.is_in_service_network(one) && self.is_in_service_network(other)
@@ -114,7 +113,7 @@ impl Topology {
         let bridges = self.bridges_of(service);
         let is_internal = !bridges.is_empty() && bridges.iter().all(|id| self[*id].internal);
         is_internal && !self.is_in_service_network(service)
-            || self[self.namespace_service(service)].network.is_none()
+            || self[self.namespace_service(service)].network == ServiceNetwork::None
     }
 
     /// Returns the known ranges of the bridges on the nodes of a pool.
@@ -128,7 +127,7 @@ impl Topology {
             .services_on(pool)
             .into_iter()
             .filter(|id| self[*id].own_network.is_none())
-            .flat_map(|id| &self[id].bridges)
+            .flat_map(|id| self[id].network.bridges())
             .collect();
         let ranges = used.into_iter().filter_map(|id| Some((*id, self[*id].cidr.as_ref()?.value)));
         ranges.filter(|(_, range)| self.network.overlap(*range).is_none()).collect()
@@ -136,7 +135,8 @@ impl Topology {
 
     /// Returns the services that a client finds on its own nodes under an alias or a container name.
     pub(crate) fn aliased(&self, client: ServiceId, name: &str) -> impl Iterator<Item = ServiceId> + use<'_> {
-        let all = self.services_by_alias.get(&name.to_ascii_lowercase()).into_iter().flatten().copied();
+        let all =
+            self.indexes.services_by_alias.get(&name.to_ascii_lowercase()).into_iter().flatten().copied();
         all.filter(move |server| self.finds(client, *server))
     }
 
@@ -144,13 +144,5 @@ impl Topology {
     pub(crate) fn finds(&self, client: ServiceId, server: ServiceId) -> bool {
         self.share_names(client, server)
             && self[client].placement.iter().any(|node| self.instance_on(server, *node).is_some())
-    }
-}
-
-impl ServiceNetwork {
-    /// Returns whether this is `network: none`.
-    #[must_use]
-    pub const fn is_none(&self) -> bool {
-        matches!(self, Self::Overlays(overlays) if overlays.is_empty())
     }
 }

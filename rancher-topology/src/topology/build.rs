@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Service;
 use crate::provider::arn::ecr_repository;
-use crate::scalar::{Image, Name};
+use crate::scalar::Name;
 
 /// The input of `docker build` for a service's image. Services with equal values share one build.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +51,7 @@ impl Build {
 }
 
 /// Replaces each `${{ commit }}` in the value of an argument. Other references stay.
-pub(super) fn with_commit(value: &str, commit: &str) -> String {
+pub(crate) fn with_commit(value: &str, commit: &str) -> String {
     let mut parts = value.split("${{");
     let mut filled = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -65,16 +65,14 @@ pub(super) fn with_commit(value: &str, commit: &str) -> String {
 
 impl Service {
     /// Returns the ARN of the repository in ECR to which a deployment pushes the image.
-    #[doc(hidden)]
     #[must_use]
     pub fn pushed_repository(&self) -> Option<String> {
-        self.build.as_ref().and_then(|_| Some(ecr_repository(&self.image)?.1))
+        self.build().and_then(|_| Some(ecr_repository(self.image()?)?.1))
     }
 
     /// Returns whether the image is built from source, and reaches the nodes without a registry.
     #[must_use]
     pub fn is_sent_directly(&self) -> bool {
-        let image = Image::of(&self.image);
-        self.build.is_some() && image.path() == image.repository
+        self.build().is_some() && self.image_reference().is_some_and(|image| image.path() == image.repository)
     }
 }

@@ -43,7 +43,7 @@ impl Topology {
 
     /// Returns the stated `host` of a service's probe, if a port of the node leads to the port of that probe.
     pub(crate) fn probe_host_at<'t>(&self, service: &'t Service, port: u16) -> Option<&'t DnsName> {
-        self.health_at(service, port)?.host.as_ref()
+        self.health_at(service, port)?.probe.host()
     }
 
     fn health_at<'t>(&self, service: &'t Service, port: u16) -> Option<&'t Health> {

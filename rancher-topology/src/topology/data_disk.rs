@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use super::{Known, ServiceId, Topology};
+use super::{Known, NodeId, Topology};
 use crate::diagnostic::Span;
-use crate::product::{Kept, data_folders, stored_data};
 
 /// The folder in which Docker keeps named and anonymous volumes.
 pub(crate) const VOLUMES: &str = "/var/lib/docker/volumes";
@@ -32,12 +31,12 @@ impl DataDisk {
         Path::new(VOLUMES).join(source).starts_with(&self.mount)
             && !source.split('/').any(|part| part == "..")
     }
+}
 
-    /// Returns whether a new machine with this disk finds all data of a service again.
-    pub(crate) fn keeps(&self, topology: &Topology, service: ServiceId) -> bool {
-        stored_data(topology, service).iter().all(|source| self.holds(source))
-            && data_folders(topology, service)
-                .iter()
-                .all(|own| matches!(own.kept, Kept::Volume(..) | Kept::Memory))
+impl Topology {
+    /// Returns whether a folder or a volume is on the data disk of a node, which outlives its machine.
+    #[must_use]
+    pub fn is_on_data_disk(&self, node: NodeId, path: &str) -> bool {
+        self.pool_of(node).data_disk.as_ref().is_some_and(|disk| disk.holds(path))
     }
 }

@@ -20,7 +20,7 @@ pub struct DatabaseUser {
 }
 
 impl DatabaseUser {
-    pub(super) fn new(name: &Name, written: &crate::document::DatabaseUser, created_by: Vec<NodeId>) -> Self {
+    pub(crate) fn new(name: &Name, written: &crate::document::DatabaseUser, created_by: Vec<NodeId>) -> Self {
         Self {
             name: name.clone(),
             database: Known::or(

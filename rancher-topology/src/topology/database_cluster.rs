@@ -49,37 +49,30 @@ pub struct DatabaseCluster {
 
 impl DatabaseCluster {
     /// It tells our data folders from the system's.
-    #[doc(hidden)]
     pub const DATA_FOLDER_END: &str = "/rancher-gen";
 
     /// The port of PostgreSQL itself, behind the proxies.
     pub const SERVER_PORT: u16 = 15432;
 
     /// The program of the job on its node.
-    #[doc(hidden)]
     pub const SETUP_SCRIPT: &'static str = "/etc/patroni/setup.py";
 
     /// The folder with the program that works beside Patroni.
-    #[doc(hidden)]
     pub const MEMBER_PROGRAM: &'static str = "/etc/patroni/member";
 
     /// Patroni's configuration file. It has no text in the topology, because the outputs render it.
-    #[doc(hidden)]
     pub const PATRONI_CONFIG: &'static str = "/etc/patroni/config.yml";
 
     /// The user with which the replicas log in.
-    #[doc(hidden)]
     pub const REPLICATOR: &'static str = "replicator";
 
     /// Returns the settings with which Patroni founds the cluster.
-    #[doc(hidden)]
     #[must_use]
     pub fn patroni_settings(&self) -> PatroniSettings {
         PatroniSettings::new(*self.replication)
     }
 
     /// Returns the settings of PostgreSQL that a dump can need. A restore loads it before the job applies the others.
-    #[doc(hidden)]
     #[must_use]
     pub fn settings_for_restore(&self) -> Vec<(&'static str, &str)> {
         let mut settings = Vec::new();
@@ -98,7 +91,6 @@ impl DatabaseCluster {
     }
 
     /// Returns the file with the certificate and key of a system user, and the file with their authority.
-    #[doc(hidden)]
     #[must_use]
     pub fn certificate_files(user: &str) -> [String; 2] {
         ["member.pem", "ca.crt"].map(|file| format!("/run/rancher-gen-members/{user}/{file}"))
@@ -115,18 +107,26 @@ impl DatabaseCluster {
 }
 
 /// The settings that Patroni keeps in etcd, without PostgreSQL's. Source: Patroni, "Dynamic Configuration Settings".
-#[doc(hidden)]
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct PatroniSettings {
+    /// The seconds after which the lease of a silent leader ends.
     pub ttl: u32,
+    /// The seconds between two rounds of a member.
     pub loop_wait: u32,
+    /// The seconds for which a leader retries etcd before it steps down.
     pub retry_timeout: u32,
+    /// The seconds that a crashed leader has to recover before a failover.
     pub primary_start_timeout: u32,
+    /// True if a write waits for a replica, as long as there is one.
     pub synchronous_mode: bool,
+    /// True if writes stop without a replica.
     pub synchronous_mode_strict: bool,
+    /// The bytes by which a replica can be behind and still become the leader.
     pub maximum_lag_on_failover: u64,
+    /// True if the leader stays writable without etcd.
     pub failsafe_mode: bool,
+    /// The time for which the leader keeps the log for an absent member.
     pub member_slots_ttl: &'static str,
 }
 
@@ -157,7 +157,6 @@ impl Topology {
     }
 
     /// Returns the database on the nodes whose clients connect to this load balancer.
-    #[doc(hidden)]
     #[must_use]
     pub fn database_behind(&self, balancer: LoadBalancerId) -> Option<&DatabaseCluster> {
         self.database_clusters.iter().find(|cluster| cluster.proxies.contains(&balancer))

@@ -52,7 +52,7 @@ pub(crate) struct DerivedEntry {
 }
 
 impl DerivedEntry {
-    pub(super) fn is_named_in(&self, diagnostic: &Diagnostic) -> bool {
+    pub(crate) fn is_named_in(&self, diagnostic: &Diagnostic) -> bool {
         diagnostic.message.contains(&format!("`{}`", self.name))
     }
 }

@@ -104,7 +104,7 @@ pub struct Attribute {
 }
 
 impl Attribute {
-    pub(super) fn new(
+    pub(crate) fn new(
         title: &'static str,
         argument: &'static str,
         pointer: Option<&'static str>,
@@ -148,7 +148,6 @@ impl Topology {
     }
 
     /// Returns the keys and logs of nodes, databases and load balancers, for `audit`. Other code renders these resources.
-    #[doc(hidden)]
     #[must_use]
     pub fn described_in_part(&self) -> Vec<Described> {
         let mut all = Vec::new();

@@ -70,7 +70,6 @@ impl Listener {
     }
 
     /// Returns the start of its URLs for a host, such as `https://example.com:8443`.
-    #[doc(hidden)]
     #[must_use]
     pub fn origin(&self, host: &str) -> String {
         match (self.listen.protocol, self.listen.port) {
@@ -83,7 +82,6 @@ impl Listener {
     }
 
     /// Returns the path that shows whether a rule works. A gRPC server has no pages, so the proxy answers for it.
-    #[doc(hidden)]
     #[must_use]
     pub fn path_to_check<'r>(&self, rule: &'r ListenerRule) -> &'r str {
         if self.group_of(rule).is_http2 { Haproxy::READY_PATH } else { rule.first_page() }
@@ -98,7 +96,6 @@ impl ListenerRule {
     }
 
     /// Returns its first path, without a final wildcard.
-    #[doc(hidden)]
     #[must_use]
     pub fn first_page(&self) -> &str {
         self.paths.first().map_or("/", |path| path.trim_end_matches('*'))
@@ -142,8 +139,7 @@ impl Topology {
     /// Returns the routes of `DOMAIN` or of `DOMAIN/PATH` at the listeners that name the domain.
     ///
     /// With a path, each listener has one route. A wildcard in the topology file matches the names below it.
-    #[must_use]
-    pub fn routes_of_domain(&self, address: &str) -> Vec<DomainRoute> {
+    pub(crate) fn routes_of_domain(&self, address: &str) -> Vec<DomainRoute> {
         let Some((domain, path)) = split(address) else { return Vec::new() };
         let mut routes = Vec::new();
         for (balancer, listener) in self.listeners_of_domain(&domain) {

@@ -5,7 +5,6 @@ use crate::document::{Deploy, Edition, LoadBalancerKind, Provider};
 use crate::scalar::{Distribution, ListenerProtocol};
 
 /// A default that would change a running node or resource, so that only files of a later edition have it.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EditionDefault {
@@ -164,7 +163,7 @@ impl EditionDefault {
             Self::OpenFiles => topology.node_ids().any(|node| topology.pool_of(node).has_containerd_unit()),
             Self::SharedMemory => topology.services.iter().any(leaves_shared_memory_to_product),
             Self::Sandboxes => topology.node_ids().any(|node| topology.pool_of(node).supports_sandboxes()),
-            Self::SshKeysOnly => *topology.deploy == Deploy::Ansible && !topology.nodes.is_empty(),
+            Self::SshKeysOnly => *topology.deploy == Deploy::Ssh && !topology.nodes.is_empty(),
             Self::Clock => !topology.nodes.is_empty(),
             Self::AutomaticUpdates => topology.node_ids().any(|node| topology.pool_of(node).has_apt()),
         }
@@ -173,14 +172,12 @@ impl EditionDefault {
 
 impl Topology {
     /// Returns whether the file's edition has a default.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_default(&self, default: EditionDefault) -> bool {
         default.since() <= *self.edition
     }
 
     /// Returns whether the file's edition has a default, and it makes a difference to this topology.
-    #[doc(hidden)]
     #[must_use]
     pub fn uses_default(&self, default: EditionDefault) -> bool {
         self.has_default(default) && default.concerns(self)
@@ -194,6 +191,6 @@ fn leaves_shared_memory_to_product(service: &Service) -> bool {
     service.is_container() && product.facts.shm_size.is_some() && !is_written
 }
 
-pub(super) fn resolve(written: Option<Edition>) -> Known<Edition> {
+pub(crate) fn resolve(written: Option<Edition>) -> Known<Edition> {
     Known::or(written, || Edition::E2026, "a file without `edition` keeps the defaults of 0.1.5")
 }

@@ -94,8 +94,7 @@ impl Topology {
     }
 
     /// Returns the endpoint that a rule's peer names, if it names one.
-    #[must_use]
-    pub fn external_of(&self, peer: &Peer) -> Option<ExternalId> {
+    pub(crate) fn external_of(&self, peer: &Peer) -> Option<ExternalId> {
         let Peer::Group(name) = peer else { return None };
         self.external_ids().find(|id| self[*id].name == *name)
     }

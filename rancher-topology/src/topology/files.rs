@@ -109,7 +109,7 @@ impl Topology {
                 Err(unread) => errors.push(unread.at(source, file)),
             }
         }
-        self.services.iter_mut().for_each(super::Service::find_secrets);
+        self.parts.services.iter_mut().for_each(super::Service::find_secrets);
         errors.extend(Checker::new(self, true).sources());
         errors.extend(self.pages_too_large());
         errors.extend(self.misplaced_folders());
@@ -196,7 +196,7 @@ impl Topology {
     }
 
     fn files_mut(&mut self) -> impl Iterator<Item = &mut ConfigFile> {
-        self.services.iter_mut().flat_map(|service| &mut service.files)
+        self.parts.services.iter_mut().flat_map(|service| &mut service.files)
     }
 }
 

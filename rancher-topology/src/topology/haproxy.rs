@@ -43,7 +43,6 @@ impl Haproxy {
     /// The path of the drop-in that finds the interface for `keepalived`.
     pub const KEEPALIVED_DROP_IN: &str = "/etc/systemd/system/keepalived.service.d/interface.conf";
     /// The path of the script that the drop-in runs, since edition 2027.
-    #[doc(hidden)]
     pub const KEEPALIVED_INTERFACE_SCRIPT: &str = "/etc/keepalived/find-interface.sh";
     /// The path of the check for a direct address. SELinux does not confine the scripts in this folder.
     pub const KEEPALIVED_CHECK: &str = "/usr/libexec/keepalived/kubernetes-ready";
@@ -72,7 +71,6 @@ impl Haproxy {
     }
 
     /// Returns whether a trusted proxy runs on HAProxy's own node, and connects to a loopback address.
-    #[doc(hidden)]
     #[must_use]
     pub fn trusts_loopback(&self) -> bool {
         self.trusted_proxies.iter().any(|range| range.addr().is_loopback())

@@ -26,7 +26,7 @@ pub enum HostTarget {
     LoadBalancer(LoadBalancerId),
 }
 
-pub(super) fn domain(network: &Name) -> String {
+pub(crate) fn domain(network: &Name) -> String {
     format!("{network}.internal").to_ascii_lowercase()
 }
 

@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 
 use super::{
     EnvironmentValue, InstanceId, NodeId, PoolId, ServiceId, ServiceKind, ServiceNetwork, Topology,
@@ -36,7 +37,7 @@ impl Topology {
     /// The instances on a node, in file order.
     #[must_use]
     pub fn instances_on(&self, node: NodeId) -> &[InstanceId] {
-        &self.instances_of_nodes[node.0]
+        &self.indexes.instances_of_nodes[node.0]
     }
 
     /// Returns the services that run on a pool.
@@ -47,7 +48,7 @@ impl Topology {
 
     /// The instances of a service, in their order.
     pub fn instances_of(&self, service: ServiceId) -> impl Iterator<Item = InstanceId> + use<> {
-        let first = self.first_instances[service.0];
+        let first = self.indexes.first_instances[service.0];
         (first..first + self[service].placement.len()).map(InstanceId)
     }
 
@@ -72,30 +73,28 @@ impl Topology {
     /// Finds the service of a container or a host process, by the name that a node reports.
     ///
     /// A container of an earlier version counts too, if it has the service's name with or without a number: `web_2`.
-    /// If services on different nodes share the name of a container, only the service of that name is found.
+    /// Services on different nodes can share the name of a container. Without a `node`, only the service of that name is found.
     #[must_use]
-    pub fn service_of_container(&self, container: &str) -> Option<ServiceId> {
+    pub fn service_of_container(&self, node: Option<NodeId>, container: &str) -> Option<ServiceId> {
         let stem = without_number(container);
-        let mut owners = self.service_ids().filter(|id| {
-            let service = &self[*id];
-            match service.naming {
-                Naming::Plain => {
-                    service.options.container_name.as_ref().unwrap_or(&service.name).as_str() == container
-                }
-                Naming::Numbered => stem != container && service.name.as_str() == stem,
-            }
-        });
-        match (owners.next(), owners.next()) {
-            (Some(owner), None) => Some(owner),
-            (Some(_), Some(_)) => self.service_named(stem),
-            (None, _) => self.service_named(container).or_else(|| self.service_named(stem)),
+        let Some(instances) = self.indexes.instances_by_container.get(container) else {
+            return self.service_named(container).or_else(|| self.service_named(stem));
+        };
+        // The instances are grouped by service, so there is one service if the first and the last have the same.
+        let (first, last) = (self[*instances.first()?].service, self[*instances.last()?].service);
+        if first == last {
+            return Some(first);
+        }
+        match instances.iter().find(|instance| Some(self[**instance].node) == node) {
+            Some(instance) => Some(self[*instance].service),
+            None => self.service_named(stem),
         }
     }
 
     /// Returns the name of a container's service. For a service that is gone, that is the container's name without a number.
     #[must_use]
-    pub fn service_name_of<'a>(&'a self, container: &'a str) -> &'a str {
-        match self.service_of_container(container) {
+    pub fn service_name_of<'a>(&'a self, node: Option<NodeId>, container: &'a str) -> &'a str {
+        match self.service_of_container(node, container) {
             Some(id) => &self[id].name,
             None => without_number(container),
         }
@@ -112,7 +111,7 @@ impl Topology {
                 self.instance_on(owner, node)
                     .map_or(Namespace::Instance(instance), |owner| self.namespace_of(owner))
             }
-            ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => Namespace::Instance(instance),
+            _ => Namespace::Instance(instance),
         }
     }
 
@@ -128,13 +127,15 @@ impl Topology {
     /// Returns whether a service's containers are in their node's service network, directly or through `network-of`.
     #[must_use]
     pub fn is_in_service_network(&self, service: ServiceId) -> bool {
-        self[self.namespace_service(service)].in_service_network
+        self[self.namespace_service(service)].network.has_service_network()
     }
 
     /// Returns whether a service of the topology is in the service network.
     #[must_use]
     pub fn uses_service_network(&self) -> bool {
-        self.services.iter().any(|service| service.in_service_network || service.own_network.is_some())
+        self.services
+            .iter()
+            .any(|service| service.network.has_service_network() || service.own_network.is_some())
     }
 
     /// Returns whether a node has a service network: a container there is in it.
@@ -144,8 +145,7 @@ impl Topology {
     }
 
     /// Returns the addresses of the service network on the nodes of a pool, if one of them has it.
-    #[must_use]
-    pub fn service_network_of(&self, pool: PoolId) -> Option<Ipv4Net> {
+    pub(crate) fn service_network_of(&self, pool: PoolId) -> Option<Ipv4Net> {
         let has_it = self[pool]
             .nodes
             .iter()
@@ -157,15 +157,14 @@ impl Topology {
     ///
     /// There, a container reaches every port of the other one without a published port. Docker drops packets between
     /// different bridges. Source: Docker Docs, "Bridge network driver".
-    #[must_use]
-    pub fn share_a_bridge(&self, one: ServiceId, other: ServiceId) -> bool {
+    pub(crate) fn share_a_bridge(&self, one: ServiceId, other: ServiceId) -> bool {
         let is_on_default = |id| self.is_on_bridge(id) && !self.share_names(id, id);
         self.share_names(one, other) || is_on_default(one) && is_on_default(other)
     }
 
     /// Returns whether a service's containers are on a bridge of their node.
     pub(crate) fn is_on_bridge(&self, service: ServiceId) -> bool {
-        matches!(self[self.namespace_service(service)].network, ServiceNetwork::Bridge { .. })
+        self[self.namespace_service(service)].network.is_bridged()
     }
 
     /// Returns the tunnel that an instance runs, or `None` if it is not a tunnel.
@@ -205,7 +204,7 @@ impl Topology {
             EnvironmentValue::LocalEnds(mesh) => {
                 let mesh = &self[*mesh];
                 let ends = self[mesh.pool].nodes.iter().map(|peer| mesh.local_port(self[*peer].index));
-                ends.map(|port| format!("localhost:{port}")).collect::<Vec<_>>().join(",")
+                ends.map(|port| format!("localhost:{port}")).join(",")
             }
             EnvironmentValue::HostOf(database) => self[*database].host_name(&self.network),
             EnvironmentValue::PortOf(database) => self[*database].port.to_string(),

@@ -14,7 +14,6 @@ pub struct Job {
     /// With `scale: 1`, the other nodes of its `placement`.
     pub spare_nodes: Vec<NodeId>,
     /// The node that the file gives it, if it runs on a spare node instead.
-    #[doc(hidden)]
     pub usual_node: Option<NodeId>,
 }
 
@@ -36,7 +35,6 @@ impl Service {
     }
 
     /// Returns whether the service is a job that has left the node which the file gives it.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_on_spare_node(&self) -> bool {
         matches!(self.job, Some(Job { usual_node: Some(_), .. }))

@@ -146,7 +146,7 @@ impl Rancher {
 
 impl Kubernetes {
     /// The port of the Kubernetes API.
-    pub const API_PORT: u16 = 6443;
+    pub(crate) const API_PORT: u16 = 6443;
 
     /// Returns whether a node is one of the servers.
     #[must_use]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Known, Service, ServiceId, Topology};
 use crate::diagnostic::Span;
 use crate::document::{Product, ProductPort, ProductSizes, Quorum, Spanned};
-use crate::scalar::{FileOwner, Name, Ports, Text};
+use crate::scalar::{FileOwner, Name, Ports};
 
 /// The product that a service names with `product`.
 #[derive(Debug, Clone)]
@@ -112,18 +112,12 @@ impl Topology {
         }
         product.members.iter().copied().find(|id| *id != service && *self[*id].quorum == Quorum::Majority)
     }
-
-    /// Returns the steps that start a service's cluster while no member runs. Most products need none.
-    #[must_use]
-    pub fn cold_start(&self, service: ServiceId) -> &[Text] {
-        crate::product::named_or_recognised(self, service).map_or(&[], |product| &product.cold_start)
-    }
 }
 
 impl Service {
     /// Returns the ports that a `traffic-to` without a port means: all listeners, except those that the product
     /// reserves for members and operators.
-    pub fn client_ports(&self) -> impl Iterator<Item = Ports> {
+    pub(crate) fn client_ports(&self) -> impl Iterator<Item = Ports> {
         self.listen.iter().flat_map(|ports| {
             let known = || self.product.iter().flat_map(Membership::ports).filter(|own| own.is_among(*ports));
             if known().all(|own| own.is_for("clients")) {

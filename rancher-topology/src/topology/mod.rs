@@ -1,64 +1,72 @@
 //! The resolved cluster: names are handles, defaults are filled in with their reasons, and addresses are checked.
 //!
-//! Only [`resolve()`] creates a [`Topology`], so code that reads one does not need to check it again.
+//! Only the resolver creates a [`Topology`], so code that reads one does not need to check it again.
 
 mod access;
 mod acme;
 mod alerts;
+mod amendments;
 mod assertion;
 mod aws_priorities;
-mod aws_rules;
-mod backups;
-mod bridges;
-mod build;
+pub(crate) mod aws_rules;
+pub(crate) mod backups;
+pub(crate) mod bridges;
+pub(crate) mod build;
 mod certificate;
 mod checked_host;
 pub(crate) mod data_disk;
-mod data_users;
+
 mod database;
 mod database_cluster;
 pub(crate) mod derived;
 pub(crate) mod described;
 mod domain;
 pub(crate) mod domain_routes;
-mod edition;
+pub(crate) mod edition;
 mod endpoint;
 mod existing;
 pub(crate) mod external;
 pub(crate) mod files;
 mod fronts;
-mod handles;
+
 mod haproxy;
-mod host_names;
+mod health;
+pub(crate) mod host_names;
 mod instances;
 mod job;
 mod known;
 mod kubernetes;
 mod logs;
 mod membership;
-mod mounted;
+pub(crate) mod mounted;
 mod network;
+mod node_index;
 pub(crate) mod nodes;
 mod options;
 mod own_network;
 mod probe_headers;
-mod process;
+pub(crate) mod process;
 mod programs;
 mod rancher;
 pub(crate) mod references;
 mod replacement;
-mod resolve;
+
 mod rule_settings;
-mod sandbox;
+mod runtime;
+pub(crate) mod sandbox;
 mod second_port;
+mod service_network;
 mod services;
+mod stand_in;
 mod target_group;
 mod unique_names;
+mod volumes;
 mod vpc;
 mod wireguard;
 mod workloads;
 
-use std::ops::Index;
+use std::collections::BTreeMap;
+use std::ops::{Deref, Index};
 
 pub use access::{Access, Permission};
 pub use acme::{Acme, AcmeDns};
@@ -70,16 +78,14 @@ pub use bridges::Bridge;
 pub use build::Build;
 pub use certificate::Certificate;
 pub use data_disk::DataDisk;
-pub use data_users::DataUser;
+
 pub use database::DatabaseUser;
 pub use database_cluster::DatabaseCluster;
-#[doc(hidden)]
 pub use database_cluster::PatroniSettings;
 pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;
 pub use domain_routes::{DomainRoute, RouteAction};
-#[doc(hidden)]
 pub use edition::EditionDefault;
 pub use endpoint::{Endpoint, EndpointError};
 pub use external::External;
@@ -97,25 +103,26 @@ pub use network::{Database, Listener, LoadBalancer, Network, Overlay, SecurityGr
 pub use nodes::{Node, NodeName, Pool};
 pub use options::{ContainerOptions, OptionValue, Registry, SecretFile};
 pub(crate) use own_network::Loophole;
-#[doc(hidden)]
 pub use own_network::OwnNetwork;
 pub use probe_headers::ProbeHeaders;
 pub use process::Process;
 pub use rancher::Rancher1;
 pub use references::Segment;
-#[doc(hidden)]
 pub use replacement::Drawback;
 pub use replacement::{Replacement, ReplacementReason};
-pub(crate) use resolve::{MovedJobs, PUBLIC_TRAFFIC, resolve_with, secret, ssh_entry};
-pub use resolve::{Resolution, resolve};
+
+pub use health::{Health, Probe};
 pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
+pub use runtime::{Container, Runtime};
 pub use sandbox::Sandbox;
 pub use second_port::SecondPort;
+pub use service_network::ServiceNetwork;
 pub use services::{
-    Dependency, EnvironmentValue, Health, Logging, Mesh, Probe, Requirement, Service, ServiceKind,
-    ServiceNetwork, StartedBy, Starter, Traffic, TrafficTarget, TunnelEnd, TunnelMode,
+    Dependency, EnvironmentValue, Logging, Mesh, Requirement, Service, ServiceKind, StartedBy, Starter,
+    Traffic, TrafficTarget, TunnelEnd, TunnelMode,
 };
 pub use target_group::{ListenerRule, TargetGroup};
+pub(crate) use volumes::{contains, is_of_system, writable_volumes, written_volumes};
 pub(crate) use vpc::one_per_zone;
 pub use wireguard::Wireguard;
 pub use workloads::Workload;
@@ -145,7 +152,7 @@ macro_rules! handles {
                 type Output = $thing;
 
                 fn index(&self, handle: $handle) -> &$thing {
-                    &self.$field[handle.0]
+                    &self.parts.$field[handle.0]
                 }
             }
         )*
@@ -183,7 +190,7 @@ handles! {
 
 /// A cluster: its network, nodes, services and declared connections.
 ///
-/// Its parts refer to each other by ids, which index it. So read it, and make changes in a [`Document`](crate::Document).
+/// Its parts refer to each other by ids, which index it. It is read-only: make changes in a [`Document`](crate::Document).
 /// serde writes what `rancher-gen show --format json` prints, with names in place of ids.
 ///
 /// ```
@@ -200,8 +207,30 @@ handles! {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Topology {
+    pub(crate) parts: Parts,
+    pub(crate) indexes: Indexes,
+}
+
+/// A topology has no `DerefMut`, because a changed list would leave its handles pointing to nothing.
+///
+/// ```compile_fail,E0596
+/// fn remove_nodes(topology: &mut rancher_topology::Topology) {
+///     topology.nodes.clear();
+/// }
+/// ```
+impl Deref for Topology {
+    type Target = Parts;
+
+    fn deref(&self) -> &Parts {
+        &self.parts
+    }
+}
+
+/// The fields of a [`Topology`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Parts {
     /// The name.
     pub name: Name,
     /// The set of defaults.
@@ -262,15 +291,21 @@ pub struct Topology {
     pub rancher_1: Option<Rancher1>,
     /// The reachability assertions.
     pub assertions: Vec<Assertion>,
-    instances_of_nodes: Vec<Vec<InstanceId>>,
-    first_instances: Vec<usize>,
-    resolved_lengths: handles::Lengths,
     /// The entries that follow from short forms.
-    derived: Vec<derived::DerivedEntry>,
+    pub(crate) derived: Vec<derived::DerivedEntry>,
+}
+
+/// The look-up tables that the resolver fills once the services are complete.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Indexes {
+    pub(crate) instances_of_nodes: Vec<Vec<InstanceId>>,
+    pub(crate) first_instances: Vec<usize>,
+    /// The instances by the names of their containers. Each node has a name at most once.
+    pub(crate) instances_by_container: BTreeMap<Name, Vec<InstanceId>>,
     /// The services by name and by role.
-    services_by_name: std::collections::BTreeMap<String, Vec<ServiceId>>,
+    pub(crate) services_by_name: BTreeMap<String, Vec<ServiceId>>,
     /// The services by their `aliases` and `container-name`, in lower case.
-    services_by_alias: std::collections::BTreeMap<String, Vec<ServiceId>>,
+    pub(crate) services_by_alias: BTreeMap<String, Vec<ServiceId>>,
 }
 
 impl Topology {
@@ -300,7 +335,7 @@ impl Topology {
     }
 
     /// The handles of all declared security groups.
-    pub fn group_ids(&self) -> impl Iterator<Item = GroupId> + use<> {
+    pub(crate) fn group_ids(&self) -> impl Iterator<Item = GroupId> + use<> {
         (0..self.groups.len()).map(GroupId)
     }
 

@@ -1,10 +1,11 @@
 //! Files of a node that containers mount.
 
-use super::{NodeId, Service, ServiceId, Topology};
+use itertools::Itertools as _;
+
+use super::{NodeId, Service, ServiceId, Topology, contains, is_of_system, writable_volumes};
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
-use crate::product::{contains, is_of_system, writable_volumes};
 
 /// Extensions of files that programs read and seldom write. Others, such as `config`, are also used for folders.
 const ENDINGS: [&str; 12] =
@@ -48,7 +49,7 @@ pub(crate) fn is_read_only(volume: &str) -> bool {
 /// Returns a read-only entry of `volumes` without the mode `ro`.
 pub(crate) fn made_writable(volume: &str) -> String {
     let (mount, modes) = volume.rsplit_once(':').unwrap_or((volume, ""));
-    let modes = modes.split(',').filter(|mode| *mode != "ro").collect::<Vec<_>>().join(",");
+    let modes = modes.split(',').filter(|mode| *mode != "ro").join(",");
     if modes.is_empty() { mount.to_owned() } else { format!("{mount}:{modes}") }
 }
 
@@ -154,7 +155,7 @@ fn has_ending(path: &str, endings: &[&str]) -> bool {
 }
 
 /// Returns whether `path` is a file relative to the topology file: `./nginx.conf`.
-pub(super) fn is_beside(path: &str) -> bool {
+pub(crate) fn is_beside(path: &str) -> bool {
     is_file(path) && !path.starts_with('/')
 }
 

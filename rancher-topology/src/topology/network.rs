@@ -249,9 +249,9 @@ pub struct Listener {
     pub certificate: Option<Name>,
     /// True if `certificate` is the name of a secret.
     pub certificate_is_secret: bool,
-    pub(super) issued: Vec<super::Domain>,
+    pub(crate) issued: Vec<super::Domain>,
     /// True if the first target group gets the traffic that matches no rule.
-    pub(super) has_default_group: bool,
+    pub(crate) has_default_group: bool,
     /// True if the rules on AWS get their priorities from their conditions.
     pub(crate) has_fixed_priorities: bool,
     /// The names of more certificates, chosen by the requested host name.

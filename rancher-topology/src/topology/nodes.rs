@@ -6,8 +6,7 @@ use ipnet::Ipv4Net;
 
 use super::{GroupId, Known, NodeId, PoolId, SubnetId, Topology, Traffic};
 use crate::diagnostic::Span;
-use crate::netfilter::InterfacePattern;
-use crate::scalar::{Engine, Key, Name, Os, Platform, PortNumber, Ports, Text};
+use crate::scalar::{Engine, InterfacePattern, Key, Name, Os, Platform, PortNumber, Ports, Text};
 
 /// A pool of identical nodes.
 #[derive(Debug, Clone)]
@@ -83,14 +82,12 @@ impl Pool {
     }
 
     /// Returns whether systemd can give a capability to a process without root. Source: systemd's NEWS for 229.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_ambient_capabilities(&self) -> bool {
         self.systemd >= 229
     }
 
     /// Returns whether the system is Debian or Ubuntu.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_apt(&self) -> bool {
         self.os.as_str().starts_with("debian") || self.os.as_str().starts_with("ubuntu")
@@ -98,14 +95,12 @@ impl Pool {
 
     /// Returns whether systemd has all directives of a [`Sandbox`](super::Sandbox). The Red Hat family is left out, because
     /// `NoNewPrivileges` can block the domain transition of SELinux.
-    #[doc(hidden)]
     #[must_use]
     pub fn supports_sandboxes(&self) -> bool {
         self.has_apt() && self.systemd >= 244
     }
 
     /// Returns whether containers inherit their limits from `containerd.service`. Source: Docker's release notes for 18.09.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_containerd_unit(&self) -> bool {
         self.has_docker() && self.engine.version.at_least(18, 9)
@@ -168,8 +163,7 @@ pub struct Node {
 
 impl Node {
     /// Returns whether other nodes reach this one over the internet.
-    #[must_use]
-    pub fn has_public_peering(&self) -> bool {
+    pub(crate) fn has_public_peering(&self) -> bool {
         self.public.contains(&self.address.into())
     }
 

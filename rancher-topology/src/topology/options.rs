@@ -202,7 +202,7 @@ impl Service {
             _ => None,
         });
         let files = self.options.secrets.iter().map(|file| &file.secret);
-        let registry = self.registry.iter().flat_map(Registry::secrets);
+        let registry = self.registry().into_iter().flat_map(Registry::secrets);
         variables.chain(files).chain(&self.secrets_in_text).chain(&self.secrets_in_manifests).chain(registry)
     }
 }
@@ -211,7 +211,7 @@ impl Topology {
     /// Returns the region of a container's registry, if the role of its node may pull the image from ECR.
     #[must_use]
     pub fn ecr_region(&self, instance: InstanceId) -> Option<&str> {
-        let (region, repository) = ecr_repository(&self[self[instance].service].image)?;
+        let (region, repository) = ecr_repository(self[self[instance].service].image()?)?;
         self.pool_of(self[instance].node)
             .access
             .as_ref()?

@@ -13,7 +13,6 @@ use super::{Bridge, BridgeId, InstanceId, NodeId, ServiceId, ServiceNetwork, Sta
 use crate::document::ContainerFirewall;
 
 /// A Docker network that has only the containers of one service, and those with `network-of` that service.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct OwnNetwork {
@@ -118,38 +117,33 @@ impl Bridge {
 
 impl Topology {
     /// Returns the network of a service's containers, also through `network-of`, if `container-firewall` gives them one.
-    #[doc(hidden)]
     #[must_use]
     pub fn own_network(&self, service: ServiceId) -> Option<&OwnNetwork> {
         self[self.namespace_service(service)].own_network.as_ref()
     }
 
     /// Returns whether a service on a node has such a network.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_own_networks(&self, node: NodeId) -> bool {
         self.instances_on(node).iter().any(|instance| self[self[*instance].service].own_network.is_some())
     }
 
     /// Returns the networks that a service's containers really join, apart from the shared service network.
-    #[doc(hidden)]
     #[must_use]
     pub fn docker_bridges(&self, service: ServiceId) -> Vec<&Bridge> {
         match &self[service].own_network {
             Some(network) => vec![&network.bridge],
-            None => self[service].bridges.iter().map(|id| &self[*id]).collect(),
+            None => self[service].network.bridges().iter().map(|id| &self[*id]).collect(),
         }
     }
 
     /// Returns whether a service's containers really join the shared service network.
-    #[doc(hidden)]
     #[must_use]
     pub fn joins_shared_network(&self, service: ServiceId) -> bool {
-        self[service].in_service_network && self[service].own_network.is_none()
+        self[service].network.has_service_network() && self[service].own_network.is_none()
     }
 
     /// Returns the address of a container in its own network. Docker chooses it where a second container can take its place.
-    #[doc(hidden)]
     #[must_use]
     pub fn own_address(&self, instance: InstanceId) -> Option<Ipv4Addr> {
         let (id, node) = (self[instance].service, self[instance].node);
@@ -164,7 +158,6 @@ impl Topology {
     }
 
     /// Returns whether the firewall drops the undeclared connections of a service.
-    #[doc(hidden)]
     #[must_use]
     pub fn confines(&self, service: ServiceId) -> bool {
         self.container_firewall == Some(ContainerFirewall::Enforce)
@@ -191,10 +184,10 @@ impl Topology {
         if owner.network == ServiceNetwork::Host {
             return Some(Loophole::HostNetwork);
         }
-        if let Some(bridge) = owner.bridges.iter().find(|bridge| self[**bridge].has_to_stay()) {
+        if let Some(bridge) = owner.network.bridges().iter().find(|bridge| self[**bridge].has_to_stay()) {
             return Some(Loophole::KeptBridge(*bridge));
         }
-        if owner.own_network.is_none() && !owner.network.is_none() {
+        if owner.own_network.is_none() && owner.network != ServiceNetwork::None {
             return Some(Loophole::SharedNetwork);
         }
         if service.privileged {

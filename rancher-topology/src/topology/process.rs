@@ -57,16 +57,10 @@ impl Restart {
 }
 
 impl Service {
-    /// Returns whether the service runs in containers, and not as a host process.
-    #[must_use]
-    pub const fn is_container(&self) -> bool {
-        self.process.is_none()
-    }
-
     /// Returns whether the service stands for pods of Kubernetes.
     #[must_use]
     pub fn is_in_pods(&self) -> bool {
-        self.process.as_ref().is_some_and(|own| own.is_in_pods)
+        self.process().is_some_and(|own| own.is_in_pods)
     }
 
     /// Returns the noun for `count` instances of the service: `container`, `containers`, `process` or `processes`.
@@ -91,7 +85,7 @@ impl Topology {
     pub fn processes_on(&self, node: NodeId) -> impl Iterator<Item = (InstanceId, &Process)> {
         let all = self.instances_on(node).iter();
         all.filter_map(|one| {
-            Some((*one, self[self[*one].service].process.as_ref().filter(|own| own.is_installed())?))
+            Some((*one, self[self[*one].service].process().filter(|own| own.is_installed())?))
         })
     }
 }
@@ -104,16 +98,15 @@ impl Service {
 }
 
 /// True for a `user` such as `root` or `0:999`.
-pub(super) fn is_root(user: &str) -> bool {
+pub(crate) fn is_root(user: &str) -> bool {
     matches!(user.split(':').next(), Some("0" | "root"))
 }
 
 impl Topology {
     /// Returns a port that a host process with `run` can bind only with a capability.
-    #[doc(hidden)]
     #[must_use]
     pub fn low_port_without_root(&self, service: &Service) -> Option<u16> {
-        if service.process.as_ref()?.is_packaged || !service.has_user_without_root() {
+        if service.process()?.is_packaged || !service.has_user_without_root() {
             return None;
         }
         let sockets = service.listen.iter().filter(|ports| ports.whole_protocol().is_none());

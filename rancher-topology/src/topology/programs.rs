@@ -1,7 +1,6 @@
 //! The programs that a service's image is known to contain.
 
 use super::Service;
-use crate::scalar::Image;
 
 /// Docker Hub images that contain bash in every variant, including Alpine, because their start scripts need it.
 ///
@@ -22,8 +21,8 @@ impl Service {
     /// Returns whether the image is known to contain bash. An unknown image may have no shell at all.
     #[must_use]
     pub fn has_bash(&self) -> bool {
-        let repository = Image::of(&self.image).repository;
-        let on_hub = repository.trim_prefix("docker.io/");
+        let Some(image) = self.image_reference() else { return false };
+        let on_hub = image.repository.trim_prefix("docker.io/");
         WITH_BASH.contains(&on_hub.trim_prefix("library/"))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{DatabaseId, Known, LoadBalancerId, Service, ServiceId};
 use crate::diagnostic::Span;
-use crate::scalar::{HttpsUrl, Image, Name};
+use crate::scalar::{HttpsUrl, Name};
 
 /// A Rancher 1.0 or 1.1 installation.
 #[derive(Debug, Clone)]
@@ -27,6 +27,6 @@ pub struct Rancher1 {
 impl Rancher1 {
     /// Returns whether a service belongs to Rancher's own stack, which has only locks and caches on the nodes.
     pub(crate) fn keeps_data_in_database(service: &Service) -> bool {
-        Image::of(&service.image).path().starts_with("rancher/")
+        service.image_reference().is_some_and(|image| image.path().starts_with("rancher/"))
     }
 }

@@ -5,6 +5,7 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use itertools::Itertools as _;
 
 use super::bridges::digest;
 use super::{ExternalId, Listener, ListenerRule, Service, TargetGroup, Topology};
@@ -130,7 +131,7 @@ impl RuleSettings {
     }
 
     /// Returns the template of that file. The encoding keeps a password with any characters on one line.
-    pub(super) fn passwords_text(&self) -> Option<String> {
+    pub(crate) fn passwords_text(&self) -> Option<String> {
         if self.users.is_empty() {
             return None;
         }
@@ -176,7 +177,7 @@ fn ranges_of(clients: &[RuleClient]) -> Vec<IpNet> {
 }
 
 fn names_of(clients: &[RuleClient]) -> String {
-    clients.iter().map(|client| client.name.as_str()).collect::<Vec<_>>().join(" and ")
+    clients.iter().map(|client| client.name.as_str()).join(" and ")
 }
 
 impl Listener {

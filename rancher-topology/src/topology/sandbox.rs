@@ -3,10 +3,9 @@
 use super::{EditionDefault, InstanceId, ServiceKind, Topology};
 
 /// The units of packages whose needs are known, and which have no sandbox of their own.
-pub(super) const KNOWN_UNITS: [&str; 3] = ["etcd.service", "haproxy.service", "patroni.service"];
+pub(crate) const KNOWN_UNITS: [&str; 3] = ["etcd.service", "haproxy.service", "patroni.service"];
 
 /// A set of restrictions for a unit.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Sandbox {
@@ -18,12 +17,11 @@ pub enum Sandbox {
 
 impl Topology {
     /// Returns the sandbox of a host process, if it has one.
-    #[doc(hidden)]
     #[must_use]
     pub fn sandbox_of(&self, instance: InstanceId) -> Option<Sandbox> {
         let id = self[instance].service;
         let service = &self[id];
-        let process = service.process.as_ref()?;
+        let process = service.process()?;
         if !self.has_default(EditionDefault::Sandboxes)
             || !self.pool_of(self[instance].node).supports_sandboxes()
             || service.privileged

@@ -26,7 +26,6 @@ impl SecondPort {
 
 impl Service {
     /// Returns `publish`, and then the second port.
-    #[doc(hidden)]
     pub fn publish_with_second_port(&self) -> impl Iterator<Item = Publish> {
         self.publish.iter().copied().chain(self.second_port.map(|second| second.publish()))
     }

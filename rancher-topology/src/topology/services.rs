@@ -5,12 +5,12 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 use super::{
-    Certificate, ConfigFile, DatabaseId, Known, LoadBalancerId, MeshId, NodeId, OverlayId, PoolId, ServiceId,
-    StarterId, Topology,
+    Certificate, ConfigFile, DatabaseId, Health, Known, LoadBalancerId, MeshId, NodeId, PoolId, ServiceId,
+    ServiceNetwork, StarterId, Topology,
 };
 use crate::diagnostic::Span;
 use crate::document::{Naming, Quorum, Restart, Scope, Stated, Update};
-use crate::scalar::{DnsName, Duration, Key, Name, Ports, Publish, Text};
+use crate::scalar::{Duration, Key, Name, Ports, Publish, Text};
 
 /// A service: its image, the nodes that run it, its ports and its connections.
 #[derive(Debug, Clone)]
@@ -25,12 +25,8 @@ pub struct Service {
     pub role: Name,
     /// The origin of the service: declared in the topology file, or generated for a tunnel mesh.
     pub kind: ServiceKind,
-    /// The image. It is empty for a host process.
-    pub image: String,
-    /// The source of the image, if a deployment builds it.
-    pub build: Option<super::Build>,
-    /// The unit and the packages, if the service is a host process.
-    pub process: Option<super::Process>,
+    /// The program that it runs: an image, or a unit on the node.
+    pub runtime: super::Runtime,
     /// The user that runs the service, as `USER` or `USER:GROUP`. Each is a name or a number.
     pub user: Option<String>,
     /// The command, from `command` or `run`. For a tunnel, it excludes the generated arguments.
@@ -50,14 +46,7 @@ pub struct Service {
     pub started_by: StartedBy,
     /// The network of the containers.
     pub network: ServiceNetwork,
-    /// `true` if the containers join the node's service network, a user-defined bridge with name resolution.
-    ///
-    /// In that case, `network` is [`ServiceNetwork::Bridge`] without overlays. That variant means Docker's default
-    /// bridge only if this is `false` and `bridges` is empty.
-    pub in_service_network: bool,
-    /// The entries of `bridges` that the containers join.
-    pub bridges: Vec<super::BridgeId>,
-    /// The network that takes the place of those two, with `container-firewall`.
+    /// The network that takes the place of the bridges in `network`, with `container-firewall`.
     pub(crate) own_network: Option<super::OwnNetwork>,
     /// The published ports.
     pub publish: Vec<Publish>,
@@ -119,8 +108,7 @@ pub struct Service {
     pub logging: Known<Logging>,
     /// Limits, capabilities and other options of the containers.
     pub options: super::ContainerOptions,
-    /// The login for the registry of the image.
-    pub registry: Option<super::Registry>,
+
     /// `true` if the containers run in privileged mode.
     pub privileged: bool,
     /// `true` if standard input stays open.
@@ -150,7 +138,6 @@ impl Service {
     }
 
     /// Returns whether the service would start first only to save time: its replicas can also stop one after another.
-    #[doc(hidden)]
     #[must_use]
     pub fn may_also_stop_first(&self) -> bool {
         self.placement.len() > 1 && self.update.as_ref().is_none_or(Known::is_assumed)
@@ -254,22 +241,6 @@ pub enum StartedBy {
     Starter(StarterId),
 }
 
-/// The network that a service's containers are in.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ServiceNetwork {
-    /// A Docker bridge, with optional overlays.
-    Bridge {
-        /// The overlays.
-        overlays: Vec<OverlayId>,
-    },
-    /// Overlays alone. Without any, the containers have no network.
-    Overlays(Vec<OverlayId>),
-    /// The node's own network.
-    Host,
-    /// The network namespace of another service's container on the same node.
-    Of(ServiceId),
-}
-
 /// A service that starts other containers, such as a cluster manager.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -319,78 +290,6 @@ pub enum TrafficTarget {
     Internet,
     /// An entry of `endpoints`.
     External(super::ExternalId),
-}
-
-/// The health check of a service.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Health {
-    /// The test to run.
-    pub probe: Probe,
-    /// `true` if a [`Probe::Http`] uses TLS.
-    pub tls: bool,
-    /// The statuses that a [`Probe::Http`] accepts, besides 200 to 299.
-    pub statuses: Vec<u16>,
-    /// The stated `Host` header of a [`Probe::Http`].
-    pub host: Option<DnsName>,
-    /// The time between two checks.
-    pub interval: Known<Duration>,
-    /// The time limit of one check.
-    pub timeout: Known<Duration>,
-    /// The number of consecutive failures that make a container unhealthy.
-    pub unhealthy: Known<u16>,
-    /// The number of consecutive successes that make a container healthy again.
-    pub healthy: Known<u16>,
-    /// The time after a start in which failed checks do not count.
-    pub start_period: Option<Duration>,
-}
-
-impl Health {
-    /// Returns the `Host` header of a [`Probe::Http`], with its default.
-    #[must_use]
-    pub fn host_header(&self) -> Known<String> {
-        let stated = self.host.as_ref().map(ToString::to_string);
-        Known::or(stated, || "localhost".to_owned(), "most servers accept this name")
-    }
-
-    /// Returns whether the check is the one of the image.
-    #[must_use]
-    pub const fn is_of_image(&self) -> bool {
-        matches!(&self.probe, Probe::Command { arguments } if arguments.is_empty())
-    }
-}
-
-/// The test that a health check runs.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Probe {
-    /// Passes if the port accepts a TCP connection.
-    Tcp {
-        /// The port in the container's network namespace.
-        port: u16,
-    },
-    /// Passes if an HTTP GET request succeeds.
-    Http {
-        /// The port in the container's network namespace.
-        port: u16,
-        /// The path.
-        path: Text,
-    },
-    /// Passes if a command exits with 0.
-    Command {
-        /// The program and its arguments, with references as written. Without any, it is the command of the image.
-        arguments: Vec<String>,
-    },
-}
-
-impl Probe {
-    /// Returns the port that the check connects to. The port of a command is unknown.
-    #[must_use]
-    pub const fn port(&self) -> Option<u16> {
-        match self {
-            Self::Tcp { port } | Self::Http { port, .. } => Some(*port),
-            Self::Command { .. } => None,
-        }
-    }
 }
 
 /// The value of an environment variable.

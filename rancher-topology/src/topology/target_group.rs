@@ -46,7 +46,7 @@ pub struct ListenerRule {
     /// The checks and changes for these requests.
     pub settings: super::RuleSettings,
     /// For the rule of a `domain` on AWS: the position of that domain among all in the file.
-    pub(super) site: Option<usize>,
+    pub(crate) site: Option<usize>,
 }
 
 impl ListenerRule {

@@ -15,7 +15,7 @@ pub struct Wireguard {
     /// The UDP port on each node.
     pub port: Known<u16>,
     /// The outer address of each node, in the order of the nodes.
-    pub(super) endpoints: Vec<Ipv4Addr>,
+    pub(crate) endpoints: Vec<Ipv4Addr>,
 }
 
 impl Wireguard {

@@ -4,7 +4,7 @@ use super::derived::ShortForm;
 use super::{Endpoint, ServiceId, ServiceKind, Topology};
 use crate::diagnostic::Span;
 use crate::document::KeyPath;
-use crate::product::named_or_recognised;
+
 use crate::scalar::{Key, Name};
 
 /// A service of any kind or a database, from [`Topology::workloads`].
@@ -55,33 +55,6 @@ impl<'t> Workload<'t> {
 }
 
 impl Topology {
-    /// Returns all services, and then the databases of a provider. [`Workload`] has an example.
-    ///
-    /// A database with `placement` is the service of its name. Its other parts are derived from it.
-    pub fn workloads(&self) -> impl Iterator<Item = Workload<'_>> {
-        let services = self.service_ids().map(|id| {
-            let service = &self[id];
-            let cluster = self.database_with_server(id);
-            Workload {
-                endpoint: Endpoint::Service(id),
-                name: &service.name,
-                labels: cluster.map_or(&service.labels, |cluster| &cluster.labels),
-                is_database: named_or_recognised(self, id).is_some_and(|product| product.database),
-                derived_from: self.origin_of_service(id),
-                span: service.span,
-            }
-        });
-        let databases = self.database_ids().map(|id| Workload {
-            endpoint: Endpoint::Database(id),
-            name: &self[id].name,
-            labels: &self[id].labels,
-            is_database: true,
-            derived_from: None,
-            span: self[id].span,
-        });
-        services.chain(databases)
-    }
-
     /// Returns the key from which a service, a load balancer or an entry of `endpoints` follows. [`Workload`] has an example.
     ///
     /// `None` means that the file has the entry itself. If several keys share one entry, the result is the first of them.

@@ -1,6 +1,7 @@
 //! Tests of the comparison between declared flows and security group rules.
 
 use crate::asked::{Asked, ask};
+use crate::edit::Edit as _;
 use rancher_topology::flow::{FlowEndpoint, PortOwner, bindings_at};
 use rancher_topology::load;
 use rancher_topology::policy::{Blocked, Direction, Exposure, Extent, Member, StatedRule, Usage};
@@ -104,20 +105,20 @@ fn only_nodes_outside_the_allowed_subnet_are_blocked() {
 
 #[test]
 fn only_explicit_outbound_rules_can_block_a_flow() {
-    let closed = shop("[{port: 6379, from: web}]").replace("web: {}", "web: {outbound: []}");
-    let closed_all = closed.replace("all: {}", "all: {outbound: []}");
+    let closed = shop("[{port: 6379, from: web}]").edited("web: {}", "web: {outbound: []}");
+    let closed_all = closed.edited("all: {}", "all: {outbound: []}");
     assert_eq!(ask(&closed).blocked(), [""; 0], "the other group of the nodes gets what their flows need");
     assert_eq!(ask(&closed_all).blocked(), ["Outbound web -> store 6379/tcp"]);
-    let part = closed_all.replace("web: {outbound: []}", "web: {outbound: [{port: 6379, to: store}]}");
+    let part = closed_all.edited("web: {outbound: []}", "web: {outbound: [{port: 6379, to: store}]}");
     assert_eq!(ask(&part).blocked(), [""; 0]);
 }
 
 #[test]
 fn traffic_from_a_node_to_itself_needs_no_rule() {
-    let alone = shop("[]").replace("placement: web,", "placement: store,");
+    let alone = shop("[]").edited("placement: web,", "placement: store,");
     assert_eq!(ask(&alone).blocked(), [""; 0]);
-    let wide = shop("[]").replace("placement: store, publish", "placement: web, publish");
-    let wide = wide.replace("web: {}", "web: {inbound: [{port: 6379, from: 10.0.1.0/24}]}");
+    let wide = shop("[]").edited("placement: store, publish", "placement: web, publish");
+    let wide = wide.edited("web: {}", "web: {inbound: [{port: 6379, from: 10.0.1.0/24}]}");
     assert_eq!(ask(&wide).blocked(), ["Inbound web(web-2) -> web(web-1) 6379/tcp"]);
 }
 
@@ -148,7 +149,7 @@ fn a_rule_is_wider_in_ports_or_in_peers() {
     assert!(rule.excess.internet && rule.excess.free_addresses && rule.excess.services.is_empty());
     assert_eq!(rule.excess.members, world.topology.pool_ids().skip(1).map(Member::Pool).collect::<Vec<_>>());
     assert_eq!(narrowest(rule), ["web"]);
-    let by_address = shop("[{port: 6379, from: 0.0.0.0/0}]").replace("groups: [web, all], ", "");
+    let by_address = shop("[{port: 6379, from: 0.0.0.0/0}]").edited("groups: [web, all], ", "");
     assert_eq!(narrowest(ask(&by_address).rule("store in 0.0")), ["10.0.1.10/32", "10.0.2.10/32"]);
 }
 
@@ -195,10 +196,10 @@ fn rules_are_covered_by_one_or_by_several_together() {
 #[test]
 fn rule_of_another_group_covers_only_if_it_applies_to_all_members() {
     let text = shop("[{port: 22, from: 10.0.1.0/24}]")
-        .replace("all: {}", "all: {inbound: [{port: 22, from: 10.0.0.0/16}]}");
+        .edited("all: {}", "all: {inbound: [{port: 22, from: 10.0.0.0/16}]}");
     assert_eq!(ask(&text).covered(), ["store in 0.0 by all in 0.0"]);
     let text = shop("[{port: 22, from: 10.0.0.0/16}]")
-        .replace("all: {}", "all: {inbound: [{port: 22, from: 10.0.1.0/24}]}");
+        .edited("all: {}", "all: {inbound: [{port: 22, from: 10.0.1.0/24}]}");
     assert_eq!(ask(&text).covered(), [""; 0], "the web nodes have it from `all` only");
 }
 
@@ -255,8 +256,8 @@ services:
   front: {{image: 'nginx:1.27.2', placement: web, publish: ['81:80'], listen: [80]}}
 "
     )
-    .replace("  lb: {inbound", "  lb-group: {inbound")
-    .replace("groups: lb,", "groups: lb-group,")
+    .edited("  lb: {inbound", "  lb-group: {inbound")
+    .edited("groups: lb,", "groups: lb-group,")
 }
 
 #[test]
@@ -356,7 +357,7 @@ fn wiki_example_has_wide_and_unused_rules() {
 
 #[test]
 fn hardened_example_has_no_wide_or_unused_rules() {
-    for text in [HARDENED.to_owned(), HARDENED.replace("count: 3 ", "count: 1 ")] {
+    for text in [HARDENED.to_owned(), HARDENED.edited("count: 3 ", "count: 1 ")] {
         let asked = ask(&text);
         assert_eq!(asked.blocked(), [""; 0]);
         assert_eq!(asked.covered(), [""; 0]);
@@ -376,7 +377,7 @@ fn hardened_example_has_no_wide_or_unused_rules() {
 
 #[test]
 fn ten_thousand_nodes_are_compared_as_sets() {
-    let fleet = include_str!("../../../examples/fleet/fleet.yaml").replace("count: 5000", "count: 10000");
+    let fleet = include_str!("../../../examples/fleet/fleet.yaml").edited("count: 5000", "count: 10000");
     let asked = ask(&fleet);
     assert_eq!(asked.blocked(), [""; 0]);
     let unused = asked.admission.rules().iter().filter(|rule| rule.usage == Usage::Unused).count();

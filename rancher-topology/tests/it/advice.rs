@@ -4,6 +4,8 @@ use rancher_topology::prelude::{FlowGraph, SecurityPolicy};
 use rancher_topology::probe::Probes;
 use rancher_topology::{load, validate};
 
+use crate::edit::Edit as _;
+
 const SITE: &str = "name: shop
 network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
 nodes: {n: {count: 3, first-address: 10.0.1.10, os: debian-13, engine: docker-29, takes-over: shop}}
@@ -83,8 +85,8 @@ fn a_finding_names_the_real_cause() {
 
 #[test]
 fn settings_that_a_node_cannot_use_are_reported() {
-    let on_aws = SITE.replace("name: lan", "name: lan, provider: aws").replace(", takes-over: shop", "");
-    let old = SITE.replace("debian-13", "other, systemd: 232");
+    let on_aws = SITE.edited("name: lan", "name: lan, provider: aws").edited(", takes-over: shop", "");
+    let old = SITE.edited("debian-13", "other, systemd: 232");
     for (site, rest, id, expected) in [
         (
             &*on_aws,

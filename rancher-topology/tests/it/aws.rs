@@ -1,6 +1,8 @@
 //! Settings that AWS would reject during `terraform apply` are rejected before anything is rendered.
 use rancher_topology::load;
 
+use crate::edit::Edit as _;
+
 const GOOD: &str = "
 name: shop
 network:
@@ -26,8 +28,7 @@ services: {}
 
 /// Replaces `from` with `to` in the valid file, and returns the ids of the errors.
 fn refused(from: &str, to: &str) -> Vec<&'static str> {
-    assert!(GOOD.contains(from), "{from}");
-    load(&GOOD.replacen(from, to, 1))
+    load(&GOOD.edited_once(from, to))
         .err()
         .unwrap_or_default()
         .into_iter()
@@ -93,8 +94,8 @@ fn aws_errors_are_reported_together_with_other_errors() {
     let ids =
         |text: &str| -> Vec<&str> { load(text).err().unwrap_or_default().iter().map(|d| d.id).collect() };
     let text = GOOD
-        .replace("root-volume: 20", "root-volume: 4, groups: absent")
-        .replace("max-connections: 100", "max-connections: 1, colour: red");
+        .edited("root-volume: 20", "root-volume: 4, groups: absent")
+        .edited("max-connections: 100", "max-connections: 1, colour: red");
     assert_eq!(ids(&text), ["aws-root-volume", "unknown-name", "aws-database-connections", "unknown-key"]);
     // Other mistakes must not cause follow-up AWS errors.
     for (from, to, id) in [
@@ -106,7 +107,7 @@ fn aws_errors_are_reported_together_with_other_errors() {
     ] {
         let text = GOOD
             .replacen(from, to, 1)
-            .replace("targets: web", if to.contains("sg-web") { "targets: sg-web" } else { "targets: web" });
+            .edited("targets: web", if to.contains("sg-web") { "targets: sg-web" } else { "targets: web" });
         assert_eq!(ids(&text), [id], "{to}");
     }
 }
@@ -149,7 +150,7 @@ fn aws_errors_point_at_the_invalid_value() {
 
 #[test]
 fn lints_run_despite_aws_errors() {
-    let report = rancher_topology::validate(&GOOD.replace("root-volume: 20", "root-volume: 4"));
+    let report = rancher_topology::validate(&GOOD.edited("root-volume: 20", "root-volume: 4"));
     assert!(report.topology.is_none() && report.unchecked.is_empty(), "{:?}", report.unchecked);
     let found = |id: &str| report.findings.iter().any(|finding| finding.id == id);
     assert!(found("aws-root-volume") && found("listener-unserved"), "{:?}", report.findings);
@@ -157,7 +158,7 @@ fn lints_run_despite_aws_errors() {
 
 #[test]
 fn a_pool_that_starts_at_reserved_addresses_is_reported_once() {
-    let text = GOOD.replace("count: 2", "count: 6").replace("a: 10.0.1.10", "a: 10.0.1.1");
+    let text = GOOD.edited("count: 2", "count: 6").edited("a: 10.0.1.10", "a: 10.0.1.1");
     let refused = load(&text).unwrap_err();
     assert_eq!(refused.len(), 1, "{refused:#?}");
     assert_eq!(
@@ -168,24 +169,24 @@ fn a_pool_that_starts_at_reserved_addresses_is_reported_once() {
 
 #[test]
 fn aws_limits_do_not_apply_to_a_plain_network() {
-    let plain = GOOD.replace("provider: aws", "provider: plain").replace("port: 3306", "port: 1000");
+    let plain = GOOD.edited("provider: aws", "provider: plain").edited("port: 3306", "port: 1000");
     assert!(load(&plain).is_ok());
 }
 
 #[test]
 fn the_default_connection_limit_is_capped_at_the_rds_maximum() {
     let fleet = GOOD
-        .replace("10.0.1.0/24", "10.0.16.0/20")
-        .replace("10.0.2.0/24", "10.0.32.0/20")
-        .replace("a: 10.0.1.10, b: 10.0.2.10", "a: 10.0.16.10, b: 10.0.32.10")
-        .replace("count: 2", "count: 5000")
-        .replace(", max-connections: 100", "");
+        .edited("10.0.1.0/24", "10.0.16.0/20")
+        .edited("10.0.2.0/24", "10.0.32.0/20")
+        .edited("a: 10.0.1.10, b: 10.0.2.10", "a: 10.0.16.10, b: 10.0.32.10")
+        .edited("count: 2", "count: 5000")
+        .edited(", max-connections: 100", "");
     assert_eq!(*load(&fleet).unwrap().databases[0].max_connections, 100_000);
 }
 
 #[test]
 fn a_count_too_large_for_the_subnets_is_reported_once() {
-    let text = GOOD.replacen("count: 2", "count: 600", 1);
+    let text = GOOD.edited_once("count: 2", "count: 600");
     let all = load(&text).unwrap_err();
     let [one] = all.as_slice() else { panic!("{all:#?}") };
     assert_eq!(one.id, "address-outside-subnet");
@@ -194,7 +195,7 @@ fn a_count_too_large_for_the_subnets_is_reported_once() {
 
 #[test]
 fn an_invalid_size_is_reported_once_at_the_cidr() {
-    let wide = GOOD.replacen("10.0.0.0/16", "10.0.0.0/8", 1);
+    let wide = GOOD.edited_once("10.0.0.0/16", "10.0.0.0/8");
     let all = load(&wide).unwrap_err();
     assert_eq!(all.len(), 1, "{all:#?}");
     let place = all[0].labels[0].span;

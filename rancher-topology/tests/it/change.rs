@@ -1,12 +1,12 @@
 //! The comparison of two topologies reports all changes and nothing else.
 
+use crate::edit::Edit as _;
 use crate::support::{direct, with};
 use rancher_topology::change::{Changes, Ends, Life, PlacementChange, ValueChange};
 use rancher_topology::load;
-use rancher_topology::netfilter::Kind;
 use rancher_topology::policy::{Services, Verdict};
 use rancher_topology::reach::{Reach, ReachEndpoint};
-use rancher_topology::scalar::Ports;
+use rancher_topology::scalar::{DifferenceKind, Ports};
 use rancher_topology::topology::{Endpoint, Topology};
 
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
@@ -77,19 +77,19 @@ fn agrees(old_text: &str, new_text: &str) -> usize {
                         let was = verdict(old, before, from, to, ports);
                         let is = verdict(new, after, from, to, ports);
                         let expected = match (was, is) {
-                            (Verdict::No, Verdict::Yes) => Some(Kind::Admits),
-                            (Verdict::Yes, Verdict::No) => Some(Kind::Refuses),
+                            (Verdict::No, Verdict::Yes) => Some(DifferenceKind::Admits),
+                            (Verdict::Yes, Verdict::No) => Some(DifferenceKind::Refuses),
                             (Verdict::No, Verdict::Possible) | (Verdict::Possible, Verdict::Yes) => {
-                                Some(Kind::MayAdmit)
+                                Some(DifferenceKind::MayAdmit)
                             }
                             (Verdict::Possible, Verdict::No) | (Verdict::Yes, Verdict::Possible) => {
-                                Some(Kind::MayRefuse)
+                                Some(DifferenceKind::MayRefuse)
                             }
                             _ => None,
                         };
                         let about =
                             |ends: &[Ends], word: &str| ends.iter().any(|ends| has([old, new], ends, word));
-                        let told: Vec<Kind> = traffic
+                        let told: Vec<DifferenceKind> = traffic
                             .iter()
                             .filter(|change| about(&change.from, from) && about(&change.to, to))
                             .filter(|change| Services::from(ports).is_subset(&change.services))
@@ -120,10 +120,10 @@ fn narrower() -> String {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn traffic_changes_agree_with_single_queries() {
-    let five = AS_WRITTEN.replace("count: 3 ", "count: 5 ");
+    let five = AS_WRITTEN.edited("count: 3 ", "count: 5 ");
     let narrower = narrower();
     assert_ne!(narrower, AS_WRITTEN);
-    let shut = AS_WRITTEN.replace("6379/tcp,", "6380/tcp,");
+    let shut = AS_WRITTEN.edited("6379/tcp,", "6380/tcp,");
     for (old, new, least) in [
         (AS_WRITTEN, five.as_str(), 50),
         (AS_WRITTEN, HARDENED, 50),
@@ -148,7 +148,7 @@ fn nothing_changes_between_a_topology_and_itself() {
 
 #[test]
 fn two_more_nodes_change_placement_quorum_and_addresses() {
-    let five = AS_WRITTEN.replace("count: 3 ", "count: 5 ");
+    let five = AS_WRITTEN.edited("count: 3 ", "count: 5 ");
     let (old, new) = (load(AS_WRITTEN).unwrap(), load(&five).unwrap());
     let changes = Changes::between(&old, &new);
     let nodes: Vec<&str> = changes
@@ -290,6 +290,6 @@ services: {{site: {{image: 'nginx:1.27.2', placement: web, publish: ['8080:80']}
         let of_balancer = traffic.into_iter().filter(|change| change.example.source == "front");
         of_balancer.map(|change| change.kind).collect::<Vec<_>>()
     };
-    assert_eq!(kinds(&half, &whole), [Kind::MayAdmit]);
-    assert_eq!(kinds(&whole, &half), [Kind::MayRefuse]);
+    assert_eq!(kinds(&half, &whole), [DifferenceKind::MayAdmit]);
+    assert_eq!(kinds(&whole, &half), [DifferenceKind::MayRefuse]);
 }

@@ -1,11 +1,12 @@
 //! Stored data: disposable volumes, renamed services, and the needs of a service that starts again.
 
-use rancher_topology::change::DataRisk;
-use rancher_topology::rollout::{
-    DataNeed, Folder, data_changes, data_need, fates, initial_secrets, stored_data,
-};
+use rancher_topology::change::{DataRisk, Folder, fates};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{DataNeed, data_changes, data_need, initial_secrets};
 use rancher_topology::topology::ServiceId;
 use rancher_topology::{Topology, load};
+
+use crate::edit::Edit as _;
 
 const FRAME: &str = "name: shop
 network: {name: lan, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
@@ -68,18 +69,18 @@ fn nothing_stops_for_a_disposable_volume() {
     for (keys, path) in [(POSTGRES, "store-data"), (OWN, "store-data"), (PROCESS, "/srv/store-data")] {
         let plain = format!("db: {{placement: n-1, {keys}}}");
         let marked = format!("db: {{placement: n-1, {keys}, disposable: {path}}}");
-        let moved = marked.replace("n-1", "n-2");
-        for new in [moved.replace("db:", "orders:"), marked.replace("17.6", "16.1"), moved] {
+        let moved = marked.edited("n-1", "n-2");
+        for new in [moved.edited("db:", "orders:"), marked.edited("17.6", "16.1"), moved] {
             assert_eq!([changes(&plain, &new), changes(&marked, &new)].concat(), [""; 0], "{new}");
             assert_eq!(fates(&[Folder::new("n-1", "db", path)], &cluster(&new)), [], "{new}");
         }
-        let replaced = marked.replace("store-", "other-");
+        let replaced = marked.edited("store-", "other-");
         assert_eq!(changes(&marked, &replaced), [""; 0]);
         // No file has given up the old volume.
         assert_eq!(changes(&plain, &replaced), [format!("db {path}")]);
     }
     let two = "db: {placement: n-1, image: 'a:1', volumes: ['/srv/a:/a', '/srv/a/b:/b'], disposable: /srv/a}";
-    assert_eq!(changes(two, &two.replace("n-1", "n-2")), ["db /srv/a/b"]);
+    assert_eq!(changes(two, &two.edited("n-1", "n-2")), ["db /srv/a/b"]);
 }
 
 #[test]
@@ -90,9 +91,9 @@ fn a_new_name_changes_nothing_about_the_data() {
         let old = format!("db: {{placement: n-1, {keys}}}");
         for (node, tag) in [("n-1", "17.6"), ("n-2", "17.6"), ("n-1", "17.7"), ("n-2", "16.1")] {
             for volume in ["store-", "orders-"] {
-                let edited = old.replace("n-1", node).replace("17.6", tag).replace("store-", volume);
+                let edited = old.edited("n-1", node).edited("17.6", tag).edited("store-", volume);
                 let [kept, renamed] = ["db:", "orders:"]
-                    .map(|name| data_changes(&cluster(&old), &cluster(&edited.replace("db:", name))));
+                    .map(|name| data_changes(&cluster(&old), &cluster(&edited.edited("db:", name))));
                 assert_eq!(renamed, kept, "{edited}");
                 assert_eq!(renamed.is_empty(), (node, volume) == ("n-1", "store-"), "{edited}");
                 assert!(
@@ -107,20 +108,20 @@ fn a_new_name_changes_nothing_about_the_data() {
 #[test]
 fn only_a_successor_stops_for_the_data_of_a_removed_service() {
     let server = |name: &str, keys: &str| {
-        format!("{name}: {{placement: n-1, listen: 5432, {}}}, ", keys.replace("store", name))
+        format!("{name}: {{placement: n-1, listen: 5432, {}}}, ", keys.edited("store", name))
     };
     let client =
         |name: &str, to: &str| format!("{name}: {{placement: n-1, image: 'web:1', traffic-to: [{to}]}}, ");
     let (db, orders) = (server("db", POSTGRES), server("orders", POSTGRES));
     let used = db.clone() + &client("web", "db");
-    let other_image = server("orders", &OWN.replace("app", "orders"));
+    let other_image = server("orders", &OWN.edited("app", "orders"));
     let stops = ["orders db-data"];
     for (old, new, expected) in [
         (used.clone(), orders.clone() + &client("web", "orders"), &stops[..]),
         (used.clone(), orders.clone() + &client("site", "orders"), &stops),
         (used.clone(), server("stock", POSTGRES) + &orders + &client("web", "orders"), &stops),
         (used, orders.clone() + &client("web", "") + &client("wiki", "orders"), &[]),
-        (db.clone(), orders.clone() + &db.replace("db:", "main:"), &[]),
+        (db.clone(), orders.clone() + &db.edited("db:", "main:"), &[]),
         (db.clone(), db.clone() + &orders, &[]),
         (db.clone(), server("orders", "image: 'mysql:8.4', volumes: 'one:/var/lib/mysql'"), &[]),
         (db, server("dump", "image: 'postgres:17.6', command: pg_dump, volumes: 'one:/out'"), &[]),
@@ -154,7 +155,7 @@ fn the_need_for_data_follows_from_the_product_and_the_replicas() {
         }
     }
     let example = include_str!("../../../examples/rancher-rke2/topology.yaml");
-    for text in [example, &example.replace("count: 3", "count: 1").replace("count: 2", "count: 1")] {
+    for text in [example, &example.edited("count: 3", "count: 1").edited("count: 2", "count: 1")] {
         let topology = load(text).unwrap();
         assert!(topology.service_ids().all(|id| data_need(&topology, id) != DataNeed::Own));
     }

@@ -35,7 +35,7 @@ fn the_kind_alone_gives_the_listeners_and_the_trusted_ranges() {
     let group = listener(&topology, 443).default_group().unwrap();
     assert_eq!([group.forward.to_string(), group.health_check.to_string()], ["80/http", "HTTP:80/healthz"]);
     assert_eq!(group.targets.len(), 5);
-    let external = topology.kubernetes.unwrap().external_tls.unwrap();
+    let external = topology.kubernetes.clone().unwrap().external_tls.unwrap();
     assert_eq!(format!("{:?}", external.trusted_ranges), "[10.9.101.0/24, 10.9.102.0/24, 10.9.103.0/24]");
     assert_eq!(external.idle_timeout.milliseconds, 3_600_000);
 }
@@ -72,7 +72,7 @@ fn the_written_listener_chooses_the_certificate() {
         let names: Vec<String> =
             listener(&topology, 443).issued().iter().map(|domain| domain.name.to_string()).collect();
         assert_eq!(names.join(" "), issued, "{edits}");
-        let rancher = topology.kubernetes.unwrap().rancher;
+        let rancher = topology.kubernetes.clone().unwrap().rancher;
         assert!(rancher.iter().all(|rancher| rancher.cert_manager.is_none()));
         assert_eq!(rancher.map(|rancher| rancher.certificate), certificate, "{edits}");
     }

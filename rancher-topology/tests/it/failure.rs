@@ -8,6 +8,8 @@ use rancher_topology::flow::Flow;
 use rancher_topology::load;
 use rancher_topology::topology::Origin;
 
+use crate::edit::Edit as _;
+
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 
 /// Returns a three-node topology with the given `services` section.
@@ -168,9 +170,9 @@ fn smallest_failure_sets_of_the_examples() {
 #[test]
 fn thousand_equivalent_nodes_are_searched_by_count() {
     let text = on_three_nodes("  store: {image: store:1, placement: box, quorum: majority}\n")
-        .replace("count: 3", "count: 1000")
-        .replace("10.0.1.0/24", "10.0.16.0/20")
-        .replace("10.0.1.10", "10.0.16.10");
+        .edited("count: 3", "count: 1000")
+        .edited("10.0.1.0/24", "10.0.16.0/20")
+        .edited("10.0.1.10", "10.0.16.10");
     let topology = load(&text).unwrap();
     let simulation = Simulation::of(&topology);
     let search = simulation.search(2_000);
@@ -234,7 +236,7 @@ fn flow_is_lost_when_every_connection_has_a_failed_hop() {
 
 #[test]
 fn ambiguous_name_needs_a_kind() {
-    let text = on_three_nodes("  web: {image: web:1, placement: box}\n").replace("zone: a", "zone: box-2");
+    let text = on_three_nodes("  web: {image: web:1, placement: box}\n").edited("zone: a", "zone: box-2");
     let topology = load(&text).unwrap();
     let simulation = Simulation::of(&topology);
     let asked = NotNamed::Several(vec!["node:box-2".to_owned(), "zone:box-2".to_owned()]);
@@ -255,7 +257,7 @@ fn overlay_without_its_carrier_works_only_within_nodes() {
   web: {image: web:1, placement: [box-1, box-2], network: mesh, traffic-to: store}
   store: {image: store:1, placement: [box-2, box-3], network: mesh, listen: [9042]}\n",
     )
-    .replace("services:", "overlays: {mesh: {cidr: 10.42.0.0/16, carried-by: agent}}\nservices:");
+    .edited("services:", "overlays: {mesh: {cidr: 10.42.0.0/16, carried-by: agent}}\nservices:");
     let topology = load(&text).unwrap();
     let simulation = Simulation::of(&topology);
     let flows_lost = |names: &[&str]| outcome(&simulation, names).lost_flows.len();
@@ -269,7 +271,7 @@ fn overlay_without_its_carrier_works_only_within_nodes() {
     assert_eq!(flows_lost(&["box-2", "box-3"]), 1, "no store is left");
 
     let topology =
-        load(&text.replace("agent:1, placement: box,", "agent:1, placement: [box-1, box-2],")).unwrap();
+        load(&text.edited("agent:1, placement: box,", "agent:1, placement: [box-1, box-2],")).unwrap();
     let simulation = Simulation::of(&topology);
     assert_eq!(outcome(&simulation, &["box-2"]).lost_flows.len(), 1, "nothing carries it to box-3");
 }
@@ -291,9 +293,9 @@ fn certain_loss_has_a_certain_cause() {
   other: {image: web:1, placement: [box-1]}
   web: {image: web:1, placement: box, requires: [mid, other]}\n",
     )
-    .replace("zone: a}", "zone: a}, b: {cidr: 10.0.2.0/24, zone: b}")
-    .replace("{a: 10.0.1.10}", "{a: 10.0.1.10, b: 10.0.2.10}")
-    .replace("services:", "databases: {db: {engine: mysql-8.0, port: 3306}}\nservices:");
+    .edited("zone: a}", "zone: a}, b: {cidr: 10.0.2.0/24, zone: b}")
+    .edited("{a: 10.0.1.10}", "{a: 10.0.1.10, b: 10.0.2.10}")
+    .edited("services:", "databases: {db: {engine: mysql-8.0, port: 3306}}\nservices:");
     let topology = load(&text).unwrap();
     let simulation = Simulation::of(&topology);
     let outcome = outcome(&simulation, &["a"]);

@@ -7,6 +7,8 @@ use rancher_topology::flow::{Connection, ConnectionEndpoint, Flow, FlowGraph, Ro
 use rancher_topology::topology::{Dependency, NodeId, ServiceId};
 use rancher_topology::{Topology, load};
 
+use crate::edit::Edit as _;
+
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 const HARDENED: &str = include_str!("../../../examples/rancher-1-ha-aws/hardened.yaml");
 
@@ -90,7 +92,7 @@ fn possible(topology: &Topology, simulation: &Simulation<'_>, outcome: &Outcome)
 }
 
 fn with_scopes(text: &str) -> String {
-    text.replace(
+    text.edited(
         "traffic-to: [websocket-proxy, \"cattle:8080\"]",
         "traffic-to: [{to: websocket-proxy, scope: own-node}, {to: \"cattle:8080\", scope: other-nodes}]",
     )
@@ -118,7 +120,7 @@ proptest! {
         nodes_down in proptest::collection::vec(proptest::bool::weighted(0.4), 5),
         others_down in proptest::collection::vec(proptest::bool::weighted(0.08), 64),
     ) {
-        let mut text = if hardened { HARDENED } else { AS_WRITTEN }.replace("count: 3 ", &format!("count: {count} "));
+        let mut text = if hardened { HARDENED } else { AS_WRITTEN }.edited("count: 3 ", &format!("count: {count} "));
         if own_node {
             text = with_scopes(&text);
         }

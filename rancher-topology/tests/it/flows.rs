@@ -3,6 +3,8 @@ use rancher_topology::flow::{ConnectionEndpoint, FlowEndpoint, FlowGraph, HopKin
 use rancher_topology::policy::{SecurityPolicy, host_policies};
 use rancher_topology::{Topology, load};
 
+use crate::edit::Edit as _;
+
 fn seed() -> Topology {
     load(include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml")).unwrap()
 }
@@ -137,7 +139,7 @@ services: {agent: {image: agent:1, placement: box, network: host, traffic-to: 'b
 allow: {administrators-blocked: the lab has a serial console}
 ";
     assert_eq!(rancher_topology::validate(text).findings, []);
-    let without = rancher_topology::validate(&text.replace("traffic-to: 'box:6443'", "listen: [80]"));
+    let without = rancher_topology::validate(&text.edited("traffic-to: 'box:6443'", "listen: [80]"));
     assert!(without.findings.iter().any(|finding| finding.id == "listener-unserved"));
 }
 

@@ -5,6 +5,8 @@ use rancher_topology::topology::Sources;
 use rancher_topology::validate::validate_with;
 use rancher_topology::{Diagnostic, Severity, load, tighten, validate};
 
+use crate::edit::Edit as _;
+
 /// `CLIENT` is in the settings of a service on two nodes. Its servers are on other nodes.
 const OWN: &str = "\
 name: lab
@@ -51,12 +53,12 @@ services:
 
 fn with(base: &str, pool: &str, client: &str) -> String {
     let comma = |text: &str| if text.is_empty() { String::new() } else { format!(", {text}") };
-    base.replace(", POOL", &comma(pool)).replace(", CLIENT", &comma(client))
+    base.edited(", POOL", &comma(pool)).edited(", CLIENT", &comma(client))
 }
 
 /// Puts the pool `back` into a group that the caller appends. Its rules need not cover `senders`, which is left out.
 fn with_written_group(client: &str) -> String {
-    let text = with(OWN, "", client).replace("10.8.1.30, os", "10.8.1.30, groups: back, os");
+    let text = with(OWN, "", client).edited("10.8.1.30, os", "10.8.1.30, groups: back, os");
     text.split_inclusive('\n').filter(|line| !line.starts_with("  senders:")).collect()
 }
 
@@ -145,7 +147,7 @@ fn other_addresses_are_not_reported() {
         assert_eq!(serious(&with(OWN, "", client)), [], "{client}");
     }
     let beside =
-        with(OWN, "", "environment: {Q: '10.8.1.30:15672'}").replace("placement: front", "placement: back");
+        with(OWN, "", "environment: {Q: '10.8.1.30:15672'}").edited("placement: front", "placement: back");
     assert_eq!(serious(&beside), []);
 }
 
@@ -189,7 +191,7 @@ fn on_aws_outbound_connections_need_rules_too() {
         assert_eq!(assert_one(&with(AWS, "", client), "undeclared-connection", help), has_edit, "{client}");
     }
     let by_name = with(AWS, "", "environment: {DB: 'jdbc:mysql://books.vpc.internal/b'}")
-        .replace("postgres-17", "mysql-8.4");
+        .edited("postgres-17", "mysql-8.4");
     assert!(assert_one(&by_name, "undeclared-connection", "`books:3306`"));
     for client in ["environment: {API: 'https://api.example.net'}", "command: [run, 'main.py:8000']"] {
         assert_eq!(serious(&with(AWS, "", client)), [], "{client}");
@@ -214,10 +216,10 @@ fn docker_reaches_its_collector_and_its_registry() {
     assert_one(&with(OWN, "", by_name), id, "write the address of the collector's node");
     let for_all = with(OWN, "", "") + "logging: {driver: fluentd, options: {fluentd-address: 10.8.1.30}}\n";
     assert!(assert_one(&for_all, id, "in the pool `front`"));
-    assert!(assert_one(&with(OWN, "", "").replace("'client:1", "'10.8.1.30:5000/client:1"), id, "sink:5000"));
+    assert!(assert_one(&with(OWN, "", "").edited("'client:1", "'10.8.1.30:5000/client:1"), id, "sink:5000"));
     let hosted = "logging: {driver: syslog, options: {syslog-address: 'tcp+tls://logs.example.net:6514'}}";
     assert!(assert_one(&with(AWS, "", hosted), id, "internet:6514"));
-    let registry = with(AWS, "", "").replace("'client:1", "'registry.example.net:5050/client:1");
+    let registry = with(AWS, "", "").edited("'client:1", "'registry.example.net:5050/client:1");
     assert!(assert_one(&registry, id, "internet:5050"));
 }
 
@@ -233,8 +235,8 @@ fn a_pool_with_traffic_to_keeps_what_its_system_needs() {
         ("ubuntu-24.04", "['internet:443', 'ledger:80']", None),
     ] {
         let text = with(AWS, &format!("traffic-to: {list}"), "")
-            .replace("debian-13", os)
-            .replace("ports: 8443", "ports: 80");
+            .edited("debian-13", os)
+            .edited("ports: 8443", "ports: 80");
         match help {
             Some(help) => assert!(assert_one(&text, "undeclared-node-connection", help)),
             None => assert_eq!(serious(&text), [], "{os}"),
@@ -260,15 +262,15 @@ fn the_role_may_write_only_to_the_named_log_groups() {
     let created =
         granted(&AWSLOGS.replace("}}", ", awslogs-create-group: 'true', awslogs-region: eu-west-3}}"));
     assert_eq!(created.unwrap()[1], "logs:CreateLogGroup arn:aws:logs:eu-west-3:*:log-group:/lab/client:*");
-    assert!(granted(&AWSLOGS.replace("/lab/client", "'*'")).is_err());
+    assert!(granted(&AWSLOGS.edited("/lab/client", "'*'")).is_err());
 }
 
 #[test]
 fn without_nat_each_service_needs_its_endpoint() {
     let text = |endpoints: &str, region: &str| {
         with(AWS, "access: {ecr: true, logs: true}, allow: {aws-no-internet: own image}", AWSLOGS)
-            .replace("  subnets:", &format!("  nat: none\n  vpc-endpoints: [{endpoints}]\n  subnets:"))
-            .replace("'client:1", &format!("'210987654321.dkr.ecr.{region}.amazonaws.com/client:1"))
+            .edited("  subnets:", &format!("  nat: none\n  vpc-endpoints: [{endpoints}]\n  subnets:"))
+            .edited("'client:1", &format!("'210987654321.dkr.ecr.{region}.amazonaws.com/client:1"))
     };
     let all = ["s3", "ecr", "logs", "systems-manager"];
     for missing in all {
@@ -290,15 +292,15 @@ fn a_public_service_cannot_read_other_secrets_without_a_finding() {
     let id = "aws-role-exposed";
     let login = "traffic-to: books, environment: {P: {secret: P}}";
     let users =
-        |text: String| text.replace("standby: true", "standby: true, users: {app: {password: {secret: P}}}");
+        |text: String| text.edited("standby: true", "standby: true, users: {app: {password: {secret: P}}}");
     let open = "access: {containers: true}";
     assert_one(&users(with(AWS, open, login)), id, "remove `users` from `books`");
-    let on_host = users(with(AWS, "", login)).replace("publish: ['81:81']", "network: host, listen: 81");
+    let on_host = users(with(AWS, "", login)).edited("publish: ['81:81']", "network: host, listen: 81");
     assert_one(&on_host, id, "replace `network: host`");
     let neighbour = "  job: {image: 'job:1.0.0', placement: front, environment: {K: {secret: K}}}\n";
     assert_one(&(with(AWS, open, "") + neighbour), id, "move `job` to another pool");
     assert_one(&(with(AWS, open, "") + "alerts: {webhook: {secret: H}}\n"), id, "in `reporters`");
-    let behind_proxy = users(with(AWS, "", "traffic-to: api")).replace(
+    let behind_proxy = users(with(AWS, "", "traffic-to: api")).edited(
         "databases:",
         &format!("  back: {{count: 2, first-address: {{in-a: 10.8.3.20, in-b: 10.8.4.20}}, os: debian-13, engine: docker-29, {open}}}\ndatabases:"),
     ) + &format!("  api: {{image: 'api:1.0.0', placement: back, publish: ['82:82'], {login}}}\n");
@@ -310,7 +312,7 @@ fn a_public_service_cannot_read_other_secrets_without_a_finding() {
         "first remove `users`"
     ));
     let internal =
-        users(with(AWS, open, login)).replace("kind: application", "kind: application, scheme: internal");
+        users(with(AWS, open, login)).edited("kind: application", "kind: application, scheme: internal");
     for fine in [users(with(AWS, "", login)), with(AWS, open, login), internal] {
         assert!(serious(&fine).iter().all(|one| one.id != id), "{fine}");
     }
@@ -319,7 +321,7 @@ fn a_public_service_cannot_read_other_secrets_without_a_finding() {
 #[test]
 fn an_address_leads_to_its_server() {
     let id = "misdirected-address";
-    let beside = |client| with(OWN, "", client).replace("placement: front", "placement: back");
+    let beside = |client| with(OWN, "", client).edited("placement: front", "placement: back");
     for (text, help) in [
         (beside("environment: {Q: 'amqp://localhost'}"), "write `queue:5672`"),
         (beside("command: [work, '--queue=127.0.0.1:15672']"), "write `queue:5672`"),
@@ -327,7 +329,7 @@ fn an_address_leads_to_its_server() {
         (beside("network: host, environment: {Q_HOST: queue}"), "write `127.0.0.1`, with the port 15672"),
         (beside("environment: {Q_HOST: localhost, Q_PORT: 5672}"), "write `queue`, with the port 5672"),
         (
-            beside("files: {/etc/a: 'peer queue:4369'}").replace("image: 'client:1.0.0'", "run: /bin/client"),
+            beside("files: {/etc/a: 'peer queue:4369'}").edited("image: 'client:1.0.0'", "run: /bin/client"),
             "`127.0.0.1:4369`, and publish `127.0.0.1:4369:4369` on `queue`",
         ),
         (
@@ -364,7 +366,7 @@ fn a_driver_that_logs_to_its_own_node_needs_a_collector_there() {
     ] {
         let text = with(OWN, "", logging);
         assert_one(&text, "undeclared-node-connection", "run a collector on each node of `client`");
-        assert_eq!(serious(&text.replace("placement: front", "placement: back")), [], "{logging}");
+        assert_eq!(serious(&text.edited("placement: front", "placement: back")), [], "{logging}");
     }
 }
 

@@ -7,6 +7,8 @@ use rancher_topology::document::read;
 use rancher_topology::fix::Editor;
 use rancher_topology::{Severity, Topology, load, rollout, tighten, validate};
 
+use crate::edit::Edit as _;
+
 const PLAIN: &str = include_str!("../../../examples/rancher-rke2/topology.yaml");
 const AWS: &str = include_str!("../../../examples/rancher-rke2-aws/topology.yaml");
 const K3S: &str = include_str!("../../../examples/rancher-k3s-aws/topology.yaml");
@@ -20,8 +22,8 @@ fn with_haproxy() -> String {
 load-balancers:
   front: {placement: lb, address: 10.60.1.100}
 kubernetes:";
-    let text = PLAIN.replace("address: 10.60.1.100", "address: front").replace("kubernetes:", balancer);
-    text.replace("\"agent:22\"", "\"agent:22\", \"lb:22\"")
+    let text = PLAIN.edited("address: 10.60.1.100", "address: front").edited("kubernetes:", balancer);
+    text.edited("\"agent:22\"", "\"agent:22\", \"lb:22\"")
 }
 
 /// Replaces `OLD => NEW`, or adds a key to `kubernetes`. ` && ` separates several edits.
@@ -29,8 +31,7 @@ fn edited(text: &str, edits: &str) -> String {
     edits.split(" && ").filter(|edit| !edit.is_empty()).fold(text.to_owned(), |text, edit| {
         let added = format!("  {edit}\n{KEY}");
         let (old, new) = edit.split_once(" => ").unwrap_or((KEY, &added));
-        assert!(text.contains(old), "{old}");
-        text.replace(old, new)
+        text.edited(old, new)
     })
 }
 
@@ -61,13 +62,13 @@ fn each_kind_of_address_opens_the_declared_ports_and_no_others() {
 #";
     for text in [PLAIN.to_owned(), with_haproxy()] {
         // Only the servers are behind the address.
-        let text = text.replace("assert:", &sentences.replace("can reach rancher", "can reach server"));
+        let text = text.edited("assert:", &sentences.edited("can reach rancher", "can reach server"));
         assert_clean(&text);
     }
     assert_clean(AWS);
     assert_clean(K3S);
-    let hosts =
-        [PLAIN, &with_haproxy(), AWS, K3S].map(|text| loaded(text, "").kubernetes.unwrap().join_url());
+    let hosts = [PLAIN, &with_haproxy(), AWS, K3S]
+        .map(|text| loaded(text, "").kubernetes.clone().unwrap().join_url());
     let expected = [
         "10.60.1.100:9345",
         "10.60.1.100:9345",
@@ -91,7 +92,7 @@ fn the_ports_follow_the_plug_in_and_the_datastore() {
         let topology = loaded(text, edit);
         let server = &topology[topology.kubernetes.as_ref().unwrap().server_service];
         let ports: BTreeSet<String> =
-            server.listen.iter().map(|own| own.to_string().replace("/tcp", "")).collect();
+            server.listen.iter().map(|own| own.to_string().edited("/tcp", "")).collect();
         assert_eq!(ports, expected.split(' ').map(str::to_owned).collect(), "{edit}");
         assert_eq!(server.needed(), if text == K3S { 1 } else { 2 });
     }
@@ -297,8 +298,8 @@ fn tighten_writes_the_rules_that_the_cluster_needs() {
     let groups = "security-groups:
   nodes: {inbound: [{port: 1-65535/tcp, from: 10.60.0.0/16}, {port: 1-65535/udp, from: self}]}
 kubernetes:";
-    let text = PLAIN.replace("engine: rke2", "engine: rke2, groups: nodes").replace("kubernetes:", groups);
-    let tight = tighten(&text.replace("assert:", "#")).unwrap().text;
+    let text = PLAIN.edited("engine: rke2", "engine: rke2, groups: nodes").edited("kubernetes:", groups);
+    let tight = tighten(&text.edited("assert:", "#")).unwrap().text;
     assert!(!tight.contains("65535") && tight.contains("8472/udp") && tight.contains("9345"), "{tight}");
     assert_ne!(validate(&tight).worst(), Some(Severity::Error), "{tight}");
 }
@@ -308,7 +309,8 @@ fn a_written_document_has_no_derived_entries() {
     let text = edited(K3S, "server-config: {node-label: [a=b], debug: true}");
     let written = read(&text).document.unwrap().to_yaml();
     assert!(!written.contains("k3s-server"), "{written}");
-    let [before, after] = [&text, &written].map(|text| loaded(text, "").kubernetes.unwrap().server_config);
+    let [before, after] =
+        [&text, &written].map(|text| loaded(text, "").kubernetes.clone().unwrap().server_config);
     assert_eq!(before, after);
 }
 

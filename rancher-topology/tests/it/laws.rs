@@ -10,6 +10,8 @@ use rancher_topology::scalar::{
 };
 use rancher_topology::topology::{Namespace, TunnelMode};
 
+use crate::edit::Edit as _;
+
 const SEED: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 
 /// Asserts that a parsed value is unchanged after printing and parsing it again.
@@ -59,7 +61,7 @@ proptest! {
 #[test]
 fn every_outbound_tunnel_reaches_the_service_on_its_target_node() {
     for count in [1, 2, 3, 4, 5, 7, 9] {
-        let topology = load(&SEED.replace("count: 3 ", &format!("count: {count} "))).unwrap();
+        let topology = load(&SEED.edited("count: 3 ", &format!("count: {count} "))).unwrap();
         let tunnels = topology.instances.iter().filter(|i| topology[i.service].name.contains("-tunnel-"));
         assert_eq!(tunnels.count(), 4 * count * count);
         assert_eq!(topology.instances.len(), 4 * count * count + 8 * count + 8);
@@ -87,7 +89,7 @@ fn every_outbound_tunnel_reaches_the_service_on_its_target_node() {
 #[test]
 fn sockets_in_a_namespace_do_not_collide() {
     for count in [1, 3, 5] {
-        let topology = load(&SEED.replace("count: 3 ", &format!("count: {count} "))).unwrap();
+        let topology = load(&SEED.edited("count: 3 ", &format!("count: {count} "))).unwrap();
         let mut taken: BTreeSet<(Namespace, u16, &str)> = BTreeSet::new();
         for node in topology.node_ids() {
             for instance in topology.instances_on(node) {

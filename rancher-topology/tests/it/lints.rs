@@ -8,6 +8,8 @@ use rancher_topology::lint::Found;
 use rancher_topology::validate::{complete, lint, lints, sets};
 use rancher_topology::{Severity, validate};
 
+use crate::edit::Edit as _;
+
 /// Returns the lint id of each finding in an example.
 fn found(example: &str) -> Vec<&'static str> {
     validate(&complete(example)).findings.iter().map(|finding| finding.id).collect()
@@ -183,7 +185,7 @@ fn folders_that_contain_the_docker_socket_are_reported() {
 fn closing_the_api_keeps_the_other_ports_and_peers_of_a_rule() {
     let lint = lint("rancher-1-api-open").unwrap();
     let with = |rules: &[&str]| {
-        complete(&lint.bad.replace("18080/tcp, from: 0.0.0.0/0", &rules.join("}\n      - {port: ")))
+        complete(&lint.bad.edited("18080/tcp, from: 0.0.0.0/0", &rules.join("}\n      - {port: ")))
     };
     for (rule, expected) in [
         (

@@ -8,6 +8,9 @@ mod arbitrary;
 mod asked;
 #[path = "../../../tests/support/cases.rs"]
 mod cases;
+#[path = "../../../tests/support/edit.rs"]
+#[allow(unreachable_pub, reason = "the tests of rancher-gen share the file")]
+mod edit;
 mod support;
 
 mod admission;

@@ -4,6 +4,8 @@ use std::fmt::Write as _;
 
 use rancher_topology::{load, validate};
 
+use crate::edit::Edit as _;
+
 const SEED: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 
 /// A small valid topology that the tests break in different ways.
@@ -35,8 +37,7 @@ fn errors(text: &str) -> Vec<String> {
 }
 
 fn with(from: &str, to: &str) -> String {
-    assert!(GOOD.contains(from), "{from}");
-    GOOD.replacen(from, to, 1)
+    GOOD.edited_once(from, to)
 }
 
 #[test]
@@ -47,14 +48,13 @@ fn a_valid_file_has_no_errors() {
 #[test]
 fn one_run_reports_all_errors() {
     let text = SEED
-        .replacen("count: 3 ", "cuont: 3 ", 1)
-        .replacen("from: 0.0.0.0/0, purpose: ssh", "from: 0.0.0.0/33, purpose: ssh", 1)
-        .replacen("groups: server-nodes", "groups: server-node", 1)
-        .replacen("172.22.3.0/24", "172.22.3.4/24", 1)
-        .replacen(
+        .edited_once("count: 3 ", "cuont: 3 ")
+        .edited_once("from: 0.0.0.0/0, purpose: ssh", "from: 0.0.0.0/33, purpose: ssh")
+        .edited_once("groups: server-nodes", "groups: server-node")
+        .edited_once("172.22.3.0/24", "172.22.3.4/24")
+        .edited_once(
             "placement: mgmt-host\n    started-by: rancher-ha\n",
             "placement: mgmt-hots\n    started-by: rancher-ha\n",
-            1,
         );
     assert_eq!(
         errors(&text),
@@ -174,7 +174,7 @@ fn keys_of_other_tools_get_a_replacement() {
 fn lints_run_despite_an_unknown_key() {
     let lints = |text: &str| -> Vec<&str> {
         // A port without a listener, so that there is a finding.
-        let text = text.replace("port: 22/tcp", "port: 23/tcp");
+        let text = text.edited("port: 22/tcp", "port: 23/tcp");
         validate(&text).findings.iter().map(|one| one.id).collect()
     };
     let expected = lints(GOOD);
@@ -201,7 +201,7 @@ fn lints_run_despite_an_unknown_key() {
 #[test]
 fn a_lint_that_ran_on_a_partial_topology_is_not_listed_as_unchecked() {
     let report =
-        validate(&with("from: 10.0.0.0/16", "from: 0.0.0.0/0").replace("placement: box", "placement: bocks"));
+        validate(&with("from: 10.0.0.0/16", "from: 0.0.0.0/0").edited("placement: box", "placement: bocks"));
     assert!(report.findings.iter().any(|one| one.id == "world-open"), "{:?}", report.findings);
     assert!(report.unchecked.iter().all(|one| one.id != "world-open"));
     assert!(validate("name: [").unchecked.iter().any(|one| one.id == "world-open"));
@@ -306,7 +306,7 @@ fn a_wrong_type_says_what_is_expected() {
 
 #[test]
 fn yaml_syntax_errors_have_a_remedy() {
-    let tab = GOOD.replacen("  box:", "\tbox:", 1);
+    let tab = GOOD.edited_once("  box:", "\tbox:");
     assert!(errors(&tab)[0].ends_with("replace this tab with spaces"), "{:?}", errors(&tab));
     let deep = errors(&"[".repeat(100_000));
     assert!(deep.len() == 1 && deep[0].ends_with("nested this deeply"), "{deep:?}");
@@ -410,7 +410,7 @@ fn type_errors_use_the_terms_of_the_topology_file() {
 
 #[test]
 fn an_invalid_pool_name_is_one_error_and_a_duplicate_name_has_two_labels() {
-    let upper = errors(&GOOD.replace("box", "Bo_x"));
+    let upper = errors(&GOOD.edited("box", "Bo_x"));
     assert!(upper.len() == 1 && upper[0].contains("host-name"), "{upper:?}");
     let twice = with(
         "nodes:\n",
@@ -558,7 +558,7 @@ fn huge_topologies_are_rejected_before_they_fill_the_memory() {
         "nodes:\n",
         "nodes:\n  first: {count: 5, first-address: {a: 10.0.1.100}, os: debian-12, engine: docker-27.3.1}\n",
     )
-    .replace("count: 2", "count: 18446744073709551615");
+    .edited("count: 2", "count: 18446744073709551615");
     assert!(errors(&huge).iter().any(|one| one.contains("node-count")), "{:?}", errors(&huge));
     let mut many = GOOD.to_owned();
     for number in 0..300 {
@@ -584,7 +584,7 @@ fn an_alias_bomb_is_rejected() {
 
 #[test]
 fn the_registration_url_is_required_if_its_default_is_invalid() {
-    let text = SEED.replacen("name: rancher-vpc", "name: rancher_vpc", 1);
+    let text = SEED.edited_once("name: rancher-vpc", "name: rancher_vpc");
     let errors = errors(&text);
     assert!(
         errors.len() == 1 && errors[0].contains("missing-key `registration-url` is missing"),
@@ -594,7 +594,7 @@ fn the_registration_url_is_required_if_its_default_is_invalid() {
 
 #[test]
 fn decoding_terminates_on_an_invalid_value_in_an_enum() {
-    let errors = errors(&SEED.replacen("probe: {tcp: 80}", "probe: {tcp: 00}", 1));
+    let errors = errors(&SEED.edited_once("probe: {tcp: 80}", "probe: {tcp: 00}"));
     assert!(errors.iter().all(|one| one.contains("wrong-value")) && !errors.is_empty(), "{errors:?}");
 }
 

@@ -118,7 +118,9 @@ fn peers(rule: &StatedRule) -> Endpoints {
 fn check_edit(text: &str, fixed: &str) -> Result<(), String> {
     let (Some(before), Some(after)) = (rules(text), rules(fixed)) else { return Ok(()) };
     let ranges = |text: &str| {
-        Endpoints::networks(load(text).unwrap().externals.into_iter().flat_map(|own| own.addresses))
+        Endpoints::networks(
+            load(text).unwrap().externals.iter().flat_map(|external| external.addresses.clone()),
+        )
     };
     if !ranges(fixed).is_subset(&ranges(text).union(&networks(PLACEHOLDERS))) {
         return Err("a new endpoint has real addresses".to_owned());

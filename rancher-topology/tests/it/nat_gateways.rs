@@ -3,6 +3,7 @@
 use rancher_topology::change::resources::{Resource, ResourceChanges};
 use rancher_topology::load;
 
+use crate::edit::Edit as _;
 use crate::short_forms::edited;
 
 const NETWORK: &str = "name: mill
@@ -32,7 +33,7 @@ fn explanations(before: &str, edits: &str) -> Vec<(String, bool)> {
 
 #[test]
 fn each_cause_is_named() {
-    let per_zone = NETWORK.replace("single", "per-zone");
+    let per_zone = NETWORK.edited("single", "per-zone");
     let first = |zone: &str| format!("subnets: => subnets:\n    extra: {{cidr: 10.3.13.0/24, zone: {zone}}}");
     let order = "the public subnet extra now comes before outer-b";
     for (before, edits, reason, can_stay) in [

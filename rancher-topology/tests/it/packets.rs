@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use rancher_topology::packet::{Family, Field, Intervals, Known, Set, Space};
+use rancher_topology::packet::{Family, Field, Known, Set, Space};
+use rancher_topology::scalar::Intervals;
 
 const FIELDS: [Field; 6] = [
     Field::Source,

@@ -2,6 +2,8 @@
 use rancher_topology::lint::ports;
 use rancher_topology::validate;
 
+use crate::edit::Edit as _;
+
 const HARDENED: &str = include_str!("../../../examples/rancher-1-ha-aws/hardened.yaml");
 
 /// Returns the findings of the port lints, each with the text at its primary location.
@@ -19,8 +21,7 @@ fn found(text: &str) -> Vec<(&'static str, String)> {
 }
 
 fn changed(from: &str, to: &str) -> Vec<(&'static str, String)> {
-    assert!(HARDENED.contains(from), "{from}");
-    found(&HARDENED.replacen(from, to, 1))
+    found(&HARDENED.edited_once(from, to))
 }
 
 #[test]

@@ -3,6 +3,8 @@
 use rancher_topology::policy::{Member, RulePeer};
 use rancher_topology::{Severity, tighten, validate};
 
+use crate::edit::Edit as _;
+
 fn text(endpoint: &str) -> String {
     format!(
         "\
@@ -64,7 +66,7 @@ fn a_public_client_gets_the_findings_of_a_public_rule() {
 #[test]
 fn a_written_group_gets_the_rule_from_tighten() {
     let text = text("people: {addresses: internet, traffic-to: site}")
-        .replace("10.8.1.30,", "10.8.1.30, groups: back,")
+        .edited("10.8.1.30,", "10.8.1.30, groups: back,")
         + "security-groups: {back: {inbound: [{port: 22, from: admins}, {port: 7001, from: 10.8.1.10/32}]}}\n";
     assert_eq!(ids(&text), ["flow-not-admitted"]);
     let tight = tighten(&text).unwrap().text;

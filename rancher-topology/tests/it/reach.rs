@@ -7,6 +7,8 @@ use rancher_topology::topology::{Endpoint, NodeId, Topology};
 use rancher_topology::validate::complete;
 use rancher_topology::{load, validate};
 
+use crate::edit::Edit as _;
+
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 const HARDENED: &str = include_str!("../../../examples/rancher-1-ha-aws/hardened.yaml");
 
@@ -64,10 +66,10 @@ fn cattle_reaches_zookeeper_of_another_node_over_four_sockets() {
 /// `Reach` and `Admission` must agree on every declared connection.
 #[test]
 fn declared_connection_is_reachable_unless_a_rule_blocks_it() {
-    let blocked_2888 = HARDENED.replace("{port: 2888/tcp, from: self,", "{port: 2889/tcp, from: self,");
-    let no_way_out = HARDENED.replace("{port: 81/tcp, to: server-nodes,", "{port: 82/tcp, to: server-nodes,");
+    let blocked_2888 = HARDENED.edited("{port: 2888/tcp, from: self,", "{port: 2889/tcp, from: self,");
+    let no_way_out = HARDENED.edited("{port: 81/tcp, to: server-nodes,", "{port: 82/tcp, to: server-nodes,");
     let by_address =
-        AS_WRITTEN.replace("port: 3888/tcp, from: 172.22.1.0/24", "port: 3888/tcp, from: 172.22.1.210/31");
+        AS_WRITTEN.edited("port: 3888/tcp, from: 172.22.1.0/24", "port: 3888/tcp, from: 172.22.1.210/31");
     let mut refused = 0;
     for text in [AS_WRITTEN, HARDENED, &blocked_2888, &no_way_out, &by_address] {
         let topology = load(text).unwrap();
@@ -131,11 +133,9 @@ fn place(connection: &Connection, client: bool) -> Endpoint {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_class_answers_for_each_of_its_members() {
-    let text =
-        HARDENED.replace("{port: 6379/tcp, from: self,", "{port: 6379/tcp, from: 172.22.2.0/23,").replace(
-            "{port: 2181/tcp, from: self,",
-            "{port: 2181/tcp, from: [172.22.1.210/32, 172.22.3.210/32],",
-        );
+    let text = HARDENED
+        .edited("{port: 6379/tcp, from: self,", "{port: 6379/tcp, from: 172.22.2.0/23,")
+        .edited("{port: 2181/tcp, from: self,", "{port: 2181/tcp, from: [172.22.1.210/32, 172.22.3.210/32],");
     asked(&text, |topology, reach| {
         let words = [
             "mgmt-host",
@@ -206,7 +206,7 @@ fn port_without_a_listener_is_blocked() {
 
 /// Only AWS enforces outbound rules.
 fn on_aws(text: &str) -> String {
-    text.replace("\nnetwork:\n", "\nnetwork:\n  provider: aws\n").replace("zone: ", "zone: eu-west-1")
+    text.edited("\nnetwork:\n", "\nnetwork:\n  provider: aws\n").edited("zone: ", "zone: eu-west-1")
 }
 
 const SHUT: &str = "\
@@ -232,12 +232,12 @@ fn suggested_changes_are_necessary_and_sufficient() {
     let reported = missing(&shut, "web", "store", "7000");
     assert_eq!(reported, expected.map(|(to, line)| (to.to_owned(), line.to_owned())));
     let mended = shut
-        .replace("outbound: []", "outbound: [{port: 7000/tcp, to: backs}]")
-        .replace("backs: {inbound: []}", "backs: {inbound: [{port: 7000/tcp, from: fronts}]}")
-        .replace("network: bridge, listen", "network: bridge, publish: ['7000:7000'], listen");
+        .edited("outbound: []", "outbound: [{port: 7000/tcp, to: backs}]")
+        .edited("backs: {inbound: []}", "backs: {inbound: [{port: 7000/tcp, from: fronts}]}")
+        .edited("network: bridge, listen", "network: bridge, publish: ['7000:7000'], listen");
     assert_eq!(ask(&mended, "web", "store", Some("7000")).verdict(), Verdict::Yes);
     // Each change is necessary, apart from the outbound rule: nothing enforces that outside AWS.
-    let unwritten = mended.replace("outbound: [{port: 7000/tcp, to: backs}]", "outbound: []");
+    let unwritten = mended.edited("outbound: [{port: 7000/tcp, to: backs}]", "outbound: []");
     let answer = ask(&unwritten, "web", "store", Some("7000"));
     assert_eq!((answer.verdict(), answer.alike[0].ways[0].unenforced().count()), (Verdict::Yes, 1));
     for (one, without) in [
@@ -278,9 +278,9 @@ security-groups:
     ];
     assert_eq!(changes(&before, "web@node-1", "store@node-2", "8080"), lines(expected));
     let after = before
-        .replace("traffic-to: [store]", "traffic-to: [store, 'store:8080']")
-        .replace("publish: ['7000:80']", "publish: ['7000:80', '8081:8080'], listen: [80, 8080]")
-        .replace("from: self}]", "from: self}, {port: 8081/tcp, from: self}]");
+        .edited("traffic-to: [store]", "traffic-to: [store, 'store:8080']")
+        .edited("publish: ['7000:80']", "publish: ['7000:80', '8081:8080'], listen: [80, 8080]")
+        .edited("from: self}]", "from: self}, {port: 8081/tcp, from: self}]");
     for port in ["80", "8080"] {
         assert_eq!(ask(&after, "web@node-1", "store@node-2", Some(port)).verdict(), Verdict::Yes, "{port}");
     }
@@ -306,18 +306,18 @@ security-groups:
         missing(&text, "web@node-1", "store@node-2", "7000"),
         [("`traffic-to` of service `web`".to_owned(), "- \"store:7000\"".to_owned())]
     );
-    let declared = text.replace("listen: [80]}", "listen: [80], traffic-to: ['store:7000']}");
+    let declared = text.edited("listen: [80]}", "listen: [80], traffic-to: ['store:7000']}");
     assert_eq!(ask(&declared, "web@node-1", "store@node-2", Some("7000")).verdict(), Verdict::Yes);
 }
 
 #[test]
 fn a_node_without_a_public_address_has_no_route_to_the_internet_or_from_it() {
     let shut = complete(SHUT)
-        .replace("backs: {inbound: []}", "backs: {inbound: [{port: 8080/tcp, from: internet}]}")
-        .replace("network: bridge, listen: [7000]", "publish: ['8080:80']");
+        .edited("backs: {inbound: []}", "backs: {inbound: [{port: 8080/tcp, from: internet}]}")
+        .edited("network: bridge, listen: [7000]", "publish: ['8080:80']");
     let expected = [("nodes `back`".to_owned(), "public-address: true".to_owned())];
     assert_eq!(missing(&shut, "internet", "back", "8080"), expected);
-    let open = shut.replace("public-address: false", "public-address: true");
+    let open = shut.edited("public-address: false", "public-address: true");
     assert_eq!(ask(&open, "internet", "back", Some("8080")).verdict(), Verdict::Yes);
 }
 
@@ -394,7 +394,7 @@ fn overlay_is_blocked_if_its_carrier_traffic_is_blocked() {
     };
     assert_eq!(way(AS_WRITTEN), Verdict::Yes);
     assert_eq!(
-        way(&AS_WRITTEN.replace("port: 4500/udp, from: 172.22.1.0/24", "port: 4501/udp, from: 172.22.1.0/24")),
+        way(&AS_WRITTEN.edited("port: 4500/udp, from: 172.22.1.0/24", "port: 4501/udp, from: 172.22.1.0/24")),
         Verdict::No
     );
 }
@@ -511,10 +511,8 @@ assert: ['{assertion}']
     assert_eq!(contradicted("app cannot reach 10.0.1.0/24 on 3307/tcp"), None);
     assert_eq!(contradicted("app cannot reach 10.0.1.8/30 on 3307/tcp"), None);
     // Within one class, the counterexample uses two different members.
-    let open = text("app cannot reach app on 22/tcp").replace(
-        "inbound: []",
-        "inbound: [{port: 22/tcp, from: self}], outbound: [{port: 22/tcp, to: self}]",
-    );
+    let open = text("app cannot reach app on 22/tcp")
+        .edited("inbound: []", "inbound: [{port: 22/tcp, from: self}], outbound: [{port: 22/tcp, to: self}]");
     let found = asked(&open, |topology, reach| {
         let found = reach.contradicted(&topology.assertions[0])?;
         Some((found.client.name(topology), found.server.name(topology)))

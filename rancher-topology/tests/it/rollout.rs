@@ -6,11 +6,14 @@ use proptest::prelude::*;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::Thing;
 use rancher_topology::load;
-use rancher_topology::rollout::planning::{Change, Effect, Outline, ServiceChange, sequence};
-use rancher_topology::rollout::{Action, ActiveCheck, Plan, Reason, Step, active_check, order};
+use rancher_topology::rollout::{
+    Action, ActiveCheck, Change, Effect, Outline, Plan, Reason, ServiceChange, Step, active_check, order,
+    sequence,
+};
 use rancher_topology::topology::{NodeId, Topology};
 
 use crate::arbitrary;
+use crate::edit::Edit as _;
 
 const NODES: &str = "
 name: lab
@@ -110,7 +113,7 @@ fn a_new_haproxy_node_follows_the_others_of_its_load_balancer() {
     let with = |count: usize| {
         let pool =
             format!("nodes:\n  lb: {{count: {count}, first-address: 10.0.2.1, os: debian-13, engine: none}}");
-        let text = NODES.replace("nodes:", &pool)
+        let text = NODES.edited("nodes:", &pool)
             + "  web: {image: w:1, placement: n-1, publish: [80:80]}
 load-balancers:
   front: {kind: haproxy, placement: lb, address: 10.0.2.100, targets: n-1, listeners: [{listen: 80/tcp, forward: 80/tcp}], health-check: 'TCP:80'}";
@@ -159,7 +162,7 @@ fn a_thousand_nodes_in_one_cycle_are_ordered() {
         )
         .unwrap();
     }
-    let topology = load(&format!("{}{services}", NODES.replace("count: 5", "count: 1000"))).unwrap();
+    let topology = load(&format!("{}{services}", NODES.edited("count: 5", "count: 1000"))).unwrap();
     let order = order(&topology);
     // Each node needs the next one: only one of them can come before its server.
     assert_eq!(order.iter().map(|id| id.position()).take(3).collect::<Vec<_>>(), [0, 999, 998]);

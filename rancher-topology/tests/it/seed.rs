@@ -3,6 +3,8 @@ use std::fmt::Write as _;
 
 use rancher_topology::{Diagnostic, Topology, load};
 
+use crate::edit::Edit as _;
+
 const AS_WRITTEN: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 
 fn expect_loaded(text: &str, result: Result<Topology, Vec<Diagnostic>>) -> Topology {
@@ -21,7 +23,7 @@ fn expect_loaded(text: &str, result: Result<Topology, Vec<Diagnostic>>) -> Topol
 }
 
 fn with_nodes(count: usize) -> Topology {
-    let text = AS_WRITTEN.replace("count: 3 ", &format!("count: {count} "));
+    let text = AS_WRITTEN.edited("count: 3 ", &format!("count: {count} "));
     assert!(count == 3 || text != AS_WRITTEN);
     expect_loaded(&text, load(&text))
 }

@@ -2,6 +2,8 @@
 
 use rancher_topology::{Diagnostic, Severity, validate};
 
+use crate::edit::Edit as _;
+
 const SERVERS: &str = r#"name: library
 mesh: wireguard
 nodes:
@@ -58,10 +60,7 @@ pub(crate) fn edited(text: &str, edits: &str) -> String {
     let mut text = text.to_owned();
     for edit in edits.split(" && ") {
         text = match edit.split_once(" => ") {
-            Some((old, new)) => {
-                assert!(text.contains(old), "{old}");
-                text.replace(old, new)
-            }
+            Some((old, new)) => text.edited(old, new),
             None => format!("{text}{edit}\n"),
         };
     }

@@ -8,6 +8,8 @@ use rancher_topology::tighten::{Because, Tightened};
 use rancher_topology::validate::complete;
 use rancher_topology::{tighten, validate};
 
+use crate::edit::Edit as _;
+
 const SEED: &str = include_str!("../../../examples/rancher-1-ha-aws/as-written.yaml");
 const HARDENED: &str = include_str!("../../../examples/rancher-1-ha-aws/hardened.yaml");
 
@@ -82,10 +84,10 @@ services:
     let tight = tightened(&text).text;
     assert!(tight.contains("{port: 7000/tcp, from: nodes}"), "{tight}");
     // A container placed on a named node never moves.
-    let pinned = tightened(&text.replace("placement: node, scale: 1", "placement: node-2")).text;
+    let pinned = tightened(&text.edited("placement: node, scale: 1", "placement: node-2")).text;
     assert!(pinned.contains("{port: 7000/tcp, from: 10.0.1.11/32}"), "{pinned}");
     // A rule for one node counts as deliberate: `tighten` opens only traffic that a finding reports.
-    let decided = text.replace("7000/tcp, from: 10.0.0.0/16", "7000/tcp, from: 10.0.1.10/32");
+    let decided = text.edited("7000/tcp, from: 10.0.0.0/16", "7000/tcp, from: 10.0.1.10/32");
     assert_eq!(tightened(&decided).text, decided);
 }
 
@@ -161,8 +163,8 @@ fn rule_moves_to_the_group_without_unrelated_members() {
     );
     assert_eq!(
         tightened(&text).text,
-        text.replace("    inbound:\n      - {port: 7000-7001/tcp, from: web}\n", "    inbound: []\n")
-            .replace("box: {}", "box: {inbound: [{port: 7000-7001/tcp, from: web}]}")
+        text.edited("    inbound:\n      - {port: 7000-7001/tcp, from: web}\n", "    inbound: []\n")
+            .edited("box: {}", "box: {inbound: [{port: 7000-7001/tcp, from: web}]}")
     );
 }
 
@@ -219,7 +221,7 @@ fn rules_that_flows_cannot_judge_are_kept_with_a_reason() {
         assert_eq!(after.text.contains(rest), !rule.contains("6999"), "{rule}: {}", after.text);
     }
     let around = rules("{port: 8000/tcp, from: web}")
-        .replace("box: {inbound", "box: {allow: {unused-rule: Soon}, inbound");
+        .edited("box: {inbound", "box: {allow: {unused-rule: Soon}, inbound");
     assert!(tightened(&around).text.contains("8000/tcp"));
 }
 
@@ -247,11 +249,11 @@ security-groups:
     );
     let after = tightened(&text);
     let expected = text
-        .replace(
+        .edited(
             "443-444/tcp, from: [203.0.113.0/24, 198.51.100.0/24, 203.0.113.7/32]",
             "443/tcp, from: [203.0.113.0/24, 198.51.100.0/24]",
         )
-        .replace("8443/tcp, from: internet", "8443/tcp, from: front");
+        .edited("8443/tcp, from: internet", "8443/tcp, from: front");
     assert_eq!(after.text, expected);
 }
 
@@ -274,19 +276,19 @@ security-groups:
 ",
     );
     let expected =
-        text.replace("8443-8444/tcp, from: [10.0.1.128/25, 10.0.3.10/32]", "8443/tcp, from: [10.0.1.128/25]");
+        text.edited("8443-8444/tcp, from: [10.0.1.128/25, 10.0.3.10/32]", "8443/tcp, from: [10.0.1.128/25]");
     assert_eq!(tightened(&text).text, expected);
-    let all = text.replace("[10.0.1.128/25, 10.0.3.10/32]", "10.0.0.0/16");
+    let all = text.edited("[10.0.1.128/25, 10.0.3.10/32]", "10.0.0.0/16");
     let expected =
-        all.replace("8443-8444/tcp, from: 10.0.0.0/16", "8443/tcp, from: [10.0.1.0/24, 10.0.2.0/24]");
+        all.edited("8443-8444/tcp, from: 10.0.0.0/16", "8443/tcp, from: [10.0.1.0/24, 10.0.2.0/24]");
     assert_eq!(tightened(&all).text, expected);
 }
 
 #[test]
 fn possibly_blocked_flow_is_unchanged() {
     let allowed = rules("")
-        .replace("'store:7001'", "{to: 'store:7001'}")
-        .replace("placement: web, ", "placement: web, allow: {flow-not-admitted: Not yet}, ");
+        .edited("'store:7001'", "{to: 'store:7001'}")
+        .edited("placement: web, ", "placement: web, allow: {flow-not-admitted: Not yet}, ");
     let after = tightened(&allowed);
     assert_eq!(after.text, allowed);
     assert_eq!(after.missing, []);
@@ -314,7 +316,7 @@ security-groups:
 ",
     );
     let expected =
-        block.replace("7000-7999/tcp", "7000-7001/tcp").replace("from: 10.0.0.0/8", "from: web").replace(
+        block.edited("7000-7999/tcp", "7000-7001/tcp").edited("from: 10.0.0.0/8", "from: web").edited(
             "      - port: 8000/tcp # forgotten\n        from:\n          - web\n          - all # why\n",
             "",
         );
@@ -334,8 +336,8 @@ security-groups:
 ",
     );
     let expected =
-        peers.replace("          - \"10.0.0.0/16\" # 1\n", "").replace("          - 10.0.9.0/24\n", "");
-    let peers = peers.replace("10.0.9.0/24", "self");
+        peers.edited("          - \"10.0.0.0/16\" # 1\n", "").edited("          - 10.0.9.0/24\n", "");
+    let peers = peers.edited("10.0.9.0/24", "self");
     assert_eq!(tightened(&peers).text, expected);
 }
 
@@ -351,17 +353,17 @@ security-groups:
         purpose: 'it''s: a \"test\" \\ x'
 ",
     )
-    .replace("groups: [web, all], ", "")
-    .replace("[box, all]", "box");
+    .edited("groups: [web, all], ", "")
+    .edited("[box, all]", "box");
     let expected =
-        text.replace("7000-7999", "7000-7001").replace("\"10.0.1.0/24\"", "[10.0.1.10/32, 10.0.2.10/32]");
+        text.edited("7000-7999", "7000-7001").edited("\"10.0.1.0/24\"", "[10.0.1.10/32, 10.0.2.10/32]");
     assert_eq!(tightened(&text).text, expected);
     // A replacement keeps the layout of the old rule, but not its purpose.
-    let text = text.replace("7000-7999/tcp", "9000-9001/udp");
+    let text = text.edited("7000-7999/tcp", "9000-9001/udp");
     let expected = text
-        .replace("9000-9001/udp", "7000-7001/tcp")
-        .replace("\"10.0.1.0/24\"", "[10.0.1.10/32, 10.0.2.10/32]")
-        .replace("        purpose: 'it''s: a \"test\" \\ x'\n", "");
+        .edited("9000-9001/udp", "7000-7001/tcp")
+        .edited("\"10.0.1.0/24\"", "[10.0.1.10/32, 10.0.2.10/32]")
+        .edited("        purpose: 'it''s: a \"test\" \\ x'\n", "");
     assert_eq!(tightened(&text).text, expected);
 }
 
@@ -490,7 +492,7 @@ fn addresses_over_the_quota_become_networks_or_a_group() {
     let ids: Vec<&str> = report.findings.iter().map(|finding| finding.id).collect();
     assert!(!ids.contains(&"flow-not-admitted") && !ids.contains(&"aws-rules-of-group"), "{ids:?}");
     // Without a suitable group, the peers are networks.
-    let nobody = text.replace("groups: [clients, all], ", "").replace("groups: [others, all], ", "");
+    let nobody = text.edited("groups: [clients, all], ", "").edited("groups: [others, all], ", "");
     let after = tightened(&nobody);
     assert_eq!((after.after, after.widened.len()), (57, 1));
     assert_eq!((after.widened[0].exact, after.widened[0].peers.len()), (50, 19));
@@ -500,7 +502,7 @@ fn addresses_over_the_quota_become_networks_or_a_group() {
     assert!(!validate(&after.text).findings.iter().any(|finding| finding.id == "flow-not-admitted"));
     // With one port, all clients fit into the quota.
     let one = fleet(200, "{port: 7000-7004/tcp, from: 10.0.0.0/16}")
-        .replace("traffic-to: store", "traffic-to: 'store:7000'");
+        .edited("traffic-to: store", "traffic-to: 'store:7000'");
     let after = tightened(&one);
     assert_eq!((after.after, after.widened.len()), (50, 0));
 }
@@ -545,7 +547,7 @@ security-groups: {web: {}, data: {}}
     assert_eq!((one.rule.group.as_str(), one.services.to_string().as_str()), ("data", "7000/tcp"));
     assert!(after.text[one.rule.span.start..].starts_with("{port: 7000/tcp, from: web}"), "{}", after.text);
     // With a separate group, no extra traffic is allowed.
-    let apart = text.replace(
+    let apart = text.edited(
         "a: 10.0.1.60}, os: debian-12, engine: docker-27.3.1, groups: data",
         "a: 10.0.1.60}, os: debian-12, engine: docker-27.3.1, groups: web",
     );
@@ -612,8 +614,8 @@ fn purposes_merge_only_over_the_quota() {
 
 fn rules_with(publish: &str, inbound: &str) -> String {
     rules(inbound)
-        .replace("'7000:7000', '7001:7001', '22:22', '9000:9000'", publish)
-        .replace("['store:7000', 'store:7001']", "store")
+        .edited("'7000:7000', '7001:7001', '22:22', '9000:9000'", publish)
+        .edited("['store:7000', 'store:7001']", "store")
 }
 
 #[test]
@@ -632,7 +634,7 @@ security-groups:
       - {port: 7000-7999/tcp, from: 10.0.0.0/8}
 ";
     let after = tightened(text);
-    assert_eq!(after.text, text.replace("7000-7999/tcp, from: 10.0.0.0/8", "7000/tcp, from: self"));
+    assert_eq!(after.text, text.edited("7000-7999/tcp, from: 10.0.0.0/8", "7000/tcp, from: self"));
     let after = tightened(&fleet(2_000, "{port: 7000-7004/tcp, from: 10.0.0.0/8}"));
     assert!(after.after <= 60);
 }

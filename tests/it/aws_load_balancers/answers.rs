@@ -1,5 +1,6 @@
 //! Flows, firewalls, failures and changes.
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::rendered;
 use crate::support::fixtures::aws_load_balancers::{SITE, edited, says};
 
@@ -21,7 +22,7 @@ fn only_the_host_firewall_allows_preserved_clients() {
         let text = &tree.get(&format!("nodes/{node}/iptables/rules.v4")).unwrap().contents;
         text.lines()
             .filter_map(|line| {
-                Some(line.split_once("-s 203.0.113.0/24 -p ")?.1.split_once(" -m")?.0.replace(" --dport", ""))
+                Some(line.split_once("-s 203.0.113.0/24 -p ")?.1.split_once(" -m")?.0.edited(" --dport", ""))
             })
             .collect()
     };

@@ -2,6 +2,7 @@
 
 use rancher_topology::validate;
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::aws_load_balancers::{SITE, edited};
 
 /// The expected finding, a text of the topology, and its replacement.
@@ -66,7 +67,7 @@ fn the_help_fits_the_kind() {
         validate(text).findings.into_iter().filter_map(|one| one.help).any(|help| help.contains(part))
     };
     for (short, kind) in [("alb", "application"), ("NLB", "network"), ("elb", "classic")] {
-        let text = SITE.replace("kind: application", &format!("kind: {short}"));
+        let text = SITE.edited("kind: application", &format!("kind: {short}"));
         assert!(advises(&text, &format!("did you mean `{kind}`?")), "{short}");
     }
     let lines = SITE.lines().filter(|line| !line.contains("TCP:5141") && !line.contains("udp, forward"));

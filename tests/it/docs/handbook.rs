@@ -1,6 +1,7 @@
 //! The handbook's answers follow the topology. `examples/rendered` has the whole pages.
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, file, topology};
 use crate::support::fixtures::docs::{docs, page};
 use crate::support::fixtures::haproxy::{Project, has};
@@ -21,15 +22,15 @@ fn each_edit_changes_its_answer() {
     let with_section = |section: &str| format!("{CLUB}{section}\n");
     let with_backup = |place: &str| {
         with_section(&format!("backups: {{to: '{place}'}}"))
-            .replace("product:", "backup: '0 */6 * * *', product:")
+            .edited("product:", "backup: '0 */6 * * *', product:")
     };
     let (saved, alerts) =
         (with_backup("s3:https://s3.example.com/club"), with_section("alerts: {webhook: {secret: HOOK}}"));
     let unused_rule = with_section("security-groups: {old: {inbound: [{port: 21/tcp, from: 0.0.0.0/0}]}}")
-        .replace("data: {", "data: {groups: old, ");
+        .edited("data: {", "data: {groups: old, ");
     for (text, name, before, after) in [
         (
-            &CLUB.replace(", requires: db", ""),
+            &CLUB.edited(", requires: db", ""),
             "README",
             "d1 takes down club.example.com, web, db.",
             "d1 takes down db.",
@@ -48,7 +49,7 @@ fn each_edit_changes_its_answer() {
             "web connects to db | WireGuard",
         ),
         (
-            &CLUB.replace("listen:", "protocol: https, listen:"),
+            &CLUB.edited("listen:", "protocol: https, listen:"),
             "access",
             "sites checks web | no |",
             "TLS, certificate not verified",
@@ -65,33 +66,33 @@ fn each_edit_changes_its_answer() {
         (&saved, "runbook", "by adding `--leave db`", "restore topology.yaml db --secrets secrets.env"),
         (&with_backup("/mnt/nfs"), "runbook", "by adding `--leave db`", "restore topology.yaml db"),
         (
-            &(unused_rule.replace("21/tcp", "5432/tcp") + "mesh: wireguard"),
+            &(unused_rule.edited("21/tcp", "5432/tcp") + "mesh: wireguard"),
             "access",
             "connects to db | not",
             "more than that | • WireGuard<br>• not known",
         ),
         (
-            &CLUB.replace(", requires: db", ""),
+            &CLUB.edited(", requires: db", ""),
             "failures",
             "club.example.com, web, db.",
             "Their clients may fail too: web.",
         ),
         (
-            &CLUB.replace("listen:", "volumes: 'media:/media', listen:"),
+            &CLUB.edited("listen:", "volumes: 'media:/media', listen:"),
             "failures",
             "failed node. | none",
             "web: its files there",
         ),
         (
             &CLUB
-                .replace("volumes: 'db:/var/lib/postgresql/data', ", "")
-                .replace("product: postgresql", "listen: 5432"),
+                .edited("volumes: 'db:/var/lib/postgresql/data', ", "")
+                .edited("product: postgresql", "listen: 5432"),
             "data",
             "volume db",
             "no volume",
         ),
         (
-            &saved.replace("'0 */6 * * *'", "{schedule: daily, copy: stopped, exclude: /log}"),
+            &saved.edited("'0 */6 * * *'", "{schedule: daily, copy: stopped, exclude: /log}"),
             "data",
             "**none**",
             "and all excluded files",
@@ -140,7 +141,7 @@ fn a_rule_that_is_wider_than_its_endpoint_says_so() {
         [("10.9.0.0/25", false), ("10.9.0.0/24", false), ("10.9.0.0/16", true), ("0.0.0.0/0", true)]
     {
         let text = format!("{CLUB}security-groups: {{own: {{inbound: [{{port: 22/tcp, from: {range}}}]}}}}");
-        let tree = docs(&text.replace("data: {", "data: {groups: own, "));
+        let tree = docs(&text.edited("data: {", "data: {groups: own, "));
         assert_eq!(file(&tree, "docs/access.md").contains("can allow more than that"), is_wider, "{range}");
     }
 }
@@ -161,7 +162,7 @@ services:
 
 #[test]
 fn no_block_to_paste_has_the_named_commands() {
-    let tree = docs(&CLUB.replace("listen:", "commands: {console: sh, reset: wipe}, listen:"));
+    let tree = docs(&CLUB.edited("listen:", "commands: {console: sh, reset: wipe}, listen:"));
     has(file(&tree, "docs/runbook.md"), "- `rancher-gen run topology.yaml web reset`");
 }
 

@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 use rancher_gen::output::{Selection, render};
 use rancher_gen::template::Templates;
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, topology};
 use crate::support::fixtures::docs::{SHOP, TINY, docs, fleet, page};
 
@@ -336,13 +337,13 @@ fn a_node_that_is_rendered_alone_has_no_pages() {
 #[test]
 fn the_docs_follow_the_node_count() {
     for (nodes, tunnels) in [("1", "4 x tunnel"), ("5", "100 x tunnel"), ("40", "6,400 x tunnel")] {
-        let tree = docs(&AS_WRITTEN.replace("count: 3 ", &format!("count: {nodes} ")));
+        let tree = docs(&AS_WRITTEN.edited("count: 3 ", &format!("count: {nodes} ")));
         let main = page(&tree, "docs/README.md");
         let table = main.table("Rancher HA management stack");
         assert!(table.iter().any(|row| row[0] == tunnels), "{nodes}: {table:#?}");
         assert!(table.len() < 50, "{nodes}: {} rows", table.len());
     }
-    let tree = docs(&AS_WRITTEN.replace("count: 3 ", "count: 40 "));
+    let tree = docs(&AS_WRITTEN.edited("count: 3 ", "count: 40 "));
     let main = page(&tree, "docs/README.md");
     let row =
         main.table("Rancher HA management stack").iter().find(|row| row[1].contains("tunnel-redis")).unwrap();

@@ -3,6 +3,7 @@
 use rancher_topology::validate::{complete, lint};
 use rancher_topology::{load, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{CLUSTER, Project, has};
 
 fn findings(text: &str) -> Vec<String> {
@@ -44,12 +45,12 @@ fn mistakes_are_refused() {
 #[test]
 fn a_check_has_the_host_of_its_listener_or_balancer_or_probe() {
     let text = CLUSTER
-        .replace("unit: store,", "unit: store, active-passive: true, health: {probe: {http: {port: 8008, path: /, host: probe.test}}},")
-        .replace("\"HTTPS:8443/\"}", "\"HTTPS:8443/\"}\n      - {listen: 80/http, forward: 8080/http, proxy-protocol: header}");
+        .edited("unit: store,", "unit: store, active-passive: true, health: {probe: {http: {port: 8008, path: /, host: probe.test}}},")
+        .edited("\"HTTPS:8443/\"}", "\"HTTPS:8443/\"}\n      - {listen: 80/http, forward: 8080/http, proxy-protocol: header}");
     let stated = text
-        .replace("idle-timeout: 30m", "health-check-host: sql.test")
-        .replace("address: 10.99.0.101", "address: 10.99.0.101\n    health-check-host: web.test")
-        .replace("\"HTTPS:8443/\"", "\"HTTPS:8443/\", health-check-host: own.test");
+        .edited("idle-timeout: 30m", "health-check-host: sql.test")
+        .edited("address: 10.99.0.101", "address: 10.99.0.101\n    health-check-host: web.test")
+        .edited("\"HTTPS:8443/\"", "\"HTTPS:8443/\", health-check-host: own.test");
     for (text, [sql, web, own]) in
         [(text, ["probe.test", "10.99.0.101", "10.99.0.101"]), (stated, ["sql.test", "web.test", "own.test"])]
     {
@@ -66,7 +67,7 @@ fn a_check_has_the_host_of_its_listener_or_balancer_or_probe() {
 
 #[test]
 fn targets_see_the_nodes_and_not_the_virtual_address() {
-    let from = |peer: &str| findings(&CLUSTER.replace("from: front", &format!("from: {peer}"))).concat();
+    let from = |peer: &str| findings(&CLUSTER.edited("from: front", &format!("from: {peer}"))).concat();
     assert_eq!(from("balancers"), "");
     assert_eq!(from("[10.99.0.21/32, 10.99.0.22/32]"), "");
     has(&from("10.99.0.100/31"), "flow-not-admitted");
@@ -80,9 +81,9 @@ fn commands_know_the_address_and_the_nodes() {
     has(&project.run("reach t.yaml app store --port 5432"), "10.99.0.21 or 10.99.0.22");
     has(&project.of_node("client-1/probe.sh"), "10.99.0.100 5432");
     has(&project.of_node("lb-2/probe.sh"), "10.99.0.12 8008");
-    project.write("new.yaml", &CLUSTER.replace("30m", "20m"));
+    project.write("new.yaml", &CLUSTER.edited("30m", "20m"));
     has(&project.run("plan t.yaml new.yaml"), "all services stay available");
-    project.write("new.yaml", &CLUSTER.replace("10.99.0.100", "10.99.0.102"));
+    project.write("new.yaml", &CLUSTER.edited("10.99.0.100", "10.99.0.102"));
     has(&project.run("plan t.yaml new.yaml"), "1 load balancer changes its address: sql");
 }
 
@@ -111,7 +112,7 @@ fn every_process_on_its_nodes_reaches_the_targets() {
 
 #[test]
 fn a_public_database_is_reported_without_a_written_rule() {
-    let with = |scheme: &str| findings(&CLUSTER.replacen("groups: front", scheme, 1)).concat();
+    let with = |scheme: &str| findings(&CLUSTER.edited_once("groups: front", scheme)).concat();
     has(&with("scheme: internet-facing"), "world-open: the whole internet may reach 5432/tcp (PostgreSQL)");
     assert!(!with("scheme: internal").contains("world-open"));
 }
@@ -125,9 +126,9 @@ fn the_holder_of_the_virtual_address_reaches_it_without_a_rule() {
 #[test]
 fn other_nodes_of_the_pool_get_their_own_answer() {
     let text = CLUSTER
-        .replace("lb: {count: 2", "lb: {count: 3")
-        .replace("placement: lb", "placement: [lb-2, lb-3]")
-        .replace("services:", "services:\n  agent: {unit: agent, placement: lb}");
+        .edited("lb: {count: 2", "lb: {count: 3")
+        .edited("placement: lb", "placement: [lb-2, lb-3]")
+        .edited("services:", "services:\n  agent: {unit: agent, placement: lb}");
     has(&findings(&format!("{text}assert: [agent cannot reach store on 8008]")).concat(), "assertion-fails");
     let printed = Project::new(&text).run("reach t.yaml agent sql --port 5432 --format json");
     has(&printed, "only while the node holds the virtual address");

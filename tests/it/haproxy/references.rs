@@ -2,6 +2,7 @@
 
 use rancher_topology::{load, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{Project, has};
 
 const BASE: &str = "\
@@ -65,7 +66,7 @@ fn all_errors_point_at_their_reference() {
     let wrong = ["${{ address kv }}", "${{ members kw }}", "${{ members kv '{ip}' }}", "${{ zone }}"];
     let lines = wrong[1..].join("\n        x ");
     let text = format!("{BASE}    command: kv {}\n    files:\n      /a: |\n        {lines}\n", wrong[0]);
-    let text = text.replace(", zone: rack-1", "").replace('\n', "\r\n");
+    let text = text.edited(", zone: rack-1", "").replace('\n', "\r\n");
     let spans = load(&text).unwrap_err().into_iter().map(|error| error.labels[0].span);
     assert_eq!(spans.map(|span| &text[span.start..span.end]).collect::<Vec<_>>(), wrong);
 }
@@ -73,8 +74,8 @@ fn all_errors_point_at_their_reference() {
 #[test]
 fn the_expanded_size_is_limited() {
     let text = with_variable(&format!("${{{{ members kv '{}{{node}}' }}}}", "x".repeat(1000)));
-    assert!(load(&text.replace("count: 2", "count: 120")).is_ok());
-    has(&load(&text.replace("count: 2", "count: 140")).unwrap_err()[0].message, "larger than 127 KiB");
+    assert!(load(&text.edited("count: 2", "count: 120")).is_ok());
+    has(&load(&text.edited("count: 2", "count: 140")).unwrap_err()[0].message, "larger than 127 KiB");
 }
 
 #[test]
@@ -105,7 +106,7 @@ fn rendered_files_have_the_values_and_a_longer_list_shows_in_diff_and_plan() {
     for part in ["\"--peers=n-1 1;n-2 2\"", "rack-1"] {
         has(&project.of_node("n-2/compose.yaml"), part);
     }
-    project.write("new.yaml", &text.replace("count: 2", "count: 3"));
+    project.write("new.yaml", &text.edited("count: 2", "count: 3"));
     let diff = project.run("diff t.yaml new.yaml");
     has(&diff, "recreated containers\n  kv on n-1, n-2\n");
     has(&diff, "watch on n-1\n");

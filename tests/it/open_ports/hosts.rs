@@ -1,6 +1,7 @@
 //! The rows for ordinary hosts and for single rules.
 
 use super::{ADDRESSES, SSH, input, prerouting};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::open_ports::{
     IN_ANY_ORDER, REFUSED, host, json, open, plain, restore_files, rows,
 };
@@ -45,7 +46,7 @@ fn kubernetes_shows_node_ports_and_no_cluster_ips() {
         ]
     );
     assert_eq!(rows(&host("k3s-flannel"), &[]), [OPEN_SSH, "80/tcp everyone > 10.42.0.6:80", NODE_PORT]);
-    let balanced = host("kube-proxy").replace(
+    let balanced = host("kube-proxy").edited(
         "10.43.0.80/32 -p tcp -m comment --comment \"shop/web cluster IP\" -m tcp --dport 80 -j KUBE-SVC",
         "192.0.2.200/32 -p tcp --dport 80 -j KUBE-EXT",
     );
@@ -61,7 +62,7 @@ fn calico_names_the_input_that_settles_a_row() {
     assert_eq!(rows(&calico, &[]), [OPEN_SSH, NODE_PORT, "4789/udp everyone > host ?ipset"]);
     let sets = "create cali40all-vxlan-net hash:net family inet\nadd cali40all-vxlan-net 192.0.2.11";
     assert_eq!(rows(&(calico.clone() + sets), &[])[2], "4789/udp 192.0.2.11 > host");
-    let isolated = calico.replace(
+    let isolated = calico.edited(
         "-A cali-to-wl-dispatch -o",
         "-A cali-to-wl-dispatch -o cali2 -j DROP\n-A cali-to-wl-dispatch -o",
     );
@@ -99,7 +100,7 @@ fn a_row_describes_its_clients() {
         ("! -i eth0", "", "not on eth0: everyone > host"),
         ("-i eth0", ADDRESSES, "everyone > host"),
         ("-s 192.0.2.0/24", ADDRESSES, "local networks (192.0.2.0/24) > host"),
-        ("-i veth0", &ADDRESSES.replace("eth0", "veth0"), "on veth0: everyone > host"),
+        ("-i veth0", &ADDRESSES.edited("eth0", "veth0"), "on veth0: everyone > host"),
         ("-s 172.16.0.0/12", ADDRESSES, "172.16.0.0/12 > host"),
         ("-m hashlimit --hashlimit-upto 5/sec --hashlimit-name a", "", "everyone > host"),
         ("-m connlimit ! --connlimit-above 5", "", "everyone > host"),
@@ -159,7 +160,7 @@ fn the_exit_code_answers_a_narrow_question() {
 fn a_service_without_endpoints_hides_no_address() {
     let service = ":KUBE-SERVICES - [0:0]\n-A KUBE-SERVICES -d 192.0.2.10 -p tcp --dport 443 \
                    -m comment --comment \"shop/idle has no endpoints\" -j REJECT\n-A INPUT";
-    let text = input(&[&format!("-d 192.0.2.10 {SSH}")]).replace("-A INPUT", service);
+    let text = input(&[&format!("-d 192.0.2.10 {SSH}")]).edited("-A INPUT", service);
     assert_eq!(rows(&text, &[]), ["22/tcp everyone at 192.0.2.10 > host"]);
 }
 
@@ -170,7 +171,7 @@ fn a_stateful_match_is_followed_into_chains() {
         (["-p tcp --dport 22 -m limit --limit 2/min -j A", SSH], "DROP"),
     ] {
         let chains = format!("[0:0]\n:A - [0:0]\n:B - [0:0]\n-A A -j B\n-A B -j {verdict}");
-        let text = input(&rules).replace("[0:0]", &chains);
+        let text = input(&rules).edited("[0:0]", &chains);
         assert_eq!(rows(&text, &[]), ["22/tcp everyone > host ?match"], "{text}");
     }
 }
@@ -181,7 +182,7 @@ fn a_limit_is_unknown_only_if_clients_above_it_get_through() {
         |side: &str| format!("-p tcp --dport 22 -m hashlimit --hashlimit-{side} 5/s --hashlimit-name a");
     let in_chain = |rest: &str| {
         let own = format!(":OWN - [0:0]\n-A OWN {} -j RETURN\n-A OWN {rest}\n-A", limit("above"));
-        input(&["-j OWN", SSH]).replacen("-A", &own, 1)
+        input(&["-j OWN", SSH]).edited_once("-A", &own)
     };
     for (text, doubt) in [
         (input(&[&format!("{} -j DROP", limit("above")), SSH]), ""),

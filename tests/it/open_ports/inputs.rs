@@ -4,6 +4,7 @@ use rancher_gen::read;
 
 use super::{ADDRESSES, SSH, input};
 use crate::support::cases::cases;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::open_ports::{host, json, open, plain, rows};
 
 const WARNING: &str = "# Warning: iptables-legacy tables present, use iptables-legacy-save to see them\n";
@@ -24,7 +25,7 @@ fn a_pasted_text_gives_the_same_rows() {
             prefixed("> "),
             prefixed("    "),
             format!("\u{feff}{}", text.replace('\n', "\r\n")),
-            text.replace("\n-A", "\n[12:3456] -A"),
+            text.edited("\n-A", "\n[12:3456] -A"),
             text.replace(' ', "\u{a0}"),
             text.replace('\n', "\r"),
             text.trim_end().to_owned(),

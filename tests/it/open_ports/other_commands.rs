@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::{ADDRESSES, SSH, input, prerouting};
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::open_ports::{host, plain};
 
 /// Runs a command in a folder with the files `a` and `b`.
@@ -111,7 +112,7 @@ fn an_unchanged_rule_leaves_a_difference_certain() {
         }
     }
     let ufw = plain("ufw-0.36");
-    assert_eq!(diff(&ufw, &ufw.replace("80,443", "80"))["result"], "differs");
+    assert_eq!(diff(&ufw, &ufw.edited("80,443", "80"))["result"], "differs");
     // The new rule itself has the unknown match.
     assert_eq!(
         diff(&input(&[]), &input(&["-m set --match-set friends src -j ACCEPT"]))["result"],

@@ -1,6 +1,6 @@
 //! Ports and data folders of built-in products, as their sources state them.
 
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 
 use crate::support::examples::topology;
 use crate::support::fixtures::products::{file, finding, flows};

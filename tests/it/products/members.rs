@@ -2,6 +2,7 @@
 
 use rancher_topology::{Severity, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples::{self, rendered};
 use crate::support::fixtures::products::file;
 
@@ -43,7 +44,7 @@ fn a_version_that_loses_data_is_found_in_a_tag_or_a_system() {
         ("debian-13", "image: 'bitnami/etcd:3.5'".to_owned(), ""),
         ("debian-13", "image: 'quay.io/coreos/etcd:v3.5.0', command: [etcdctl, version]".to_owned(), ""),
     ] {
-        let text = file(&format!("services:\n  s: {{placement: n, {keys}}}")).replace("debian-13", os);
+        let text = file(&format!("services:\n  s: {{placement: n, {keys}}}")).edited("debian-13", os);
         says(&text, "product-version", expected);
     }
 }
@@ -139,7 +140,7 @@ fn a_client_must_not_name_members_that_are_active_and_standby() {
         (patroni, "traffic-to: db, environment: {PGHOST: db}", "health-check: HTTP:8008/primary"),
         (patroni, "traffic-to: db, environment: {PGHOST: '${{ members db \"{address}\" }}'}", ""),
         (patroni, "traffic-to: 'db:8008', command: [scrape, 'http://db:8008']", ""),
-        (&patroni.replace("placement: n", "placement: n-1"), "traffic-to: db, environment: {PGHOST: db}", ""),
+        (&patroni.edited("placement: n", "placement: n-1"), "traffic-to: db, environment: {PGHOST: db}", ""),
         (replicas, "traffic-to: db, environment: {URL: 'redis://db'}", "only the active member passes"),
         (
             "  db: {product: etcd, unit: etcd, placement: n}",

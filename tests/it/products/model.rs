@@ -1,8 +1,9 @@
 //! The values and findings that follow from `product`.
 
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use rancher_topology::{Severity, validate};
 
+use crate::support::edit::Edit as _;
 use crate::support::examples;
 use crate::support::examples::{rendered, topology};
 use crate::support::fixtures::products::{file, finding, flows, printed};
@@ -30,7 +31,7 @@ assert: [app can reach kv on 2379/tcp, app cannot reach kv on 2380/tcp, watch ca
         assert!(printed("show -", &text).contains("kv:2380/tcp"));
         let tree = rendered(&text).tree;
         assert!(examples::file(&tree, "docs/assumptions.md").contains("kv 2380/tcp"));
-        let closed = finding(&text.replace("features: METRICS, ", ""), "2381/tcp of `kv`");
+        let closed = finding(&text.edited("features: METRICS, ", ""), "2381/tcp of `kv`");
         assert_eq!(closed.help.unwrap(), "add `metrics` to `features` of `kv`");
     }
 }
@@ -64,7 +65,7 @@ fn an_own_product_is_listed_and_linted() {
 services: {s: {image: 'ring:1.0.0', product: ring, placement: n}}
 security-groups: {g: {inbound: {port: 7100, from: internet}}}",
     )
-    .replace("engine:", "groups: g, engine:");
+    .edited("engine:", "groups: g, engine:");
     assert!(printed("products --file -", &text).contains("Our ring (from the file)"));
     assert!(printed("products RING --file -", &text).contains("7100/tcp"));
     assert_eq!(finding(&text, "7100/tcp (Our ring)").id, "world-open");

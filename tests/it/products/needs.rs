@@ -1,6 +1,7 @@
 //! The things that products need: a default with `product`, and otherwise a finding whose help ends the matter.
 
 use super::findings::{found, of_node, says, with};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{self, rendered, topology};
 use crate::support::fixtures::products::printed;
 
@@ -495,7 +496,7 @@ fn long_sessions_outlast_the_load_balancer() {
         (&named, "scheme: internal".to_owned(), 1, "`idle-timeout: 3600s`"),
         ("image: 'nginx:1.29.1', publish: ['15432:5432']", HAPROXY.to_owned(), 1, ""),
     ] {
-        let keys = keys.replace("'], product", "', '5432:5432'], product");
+        let keys = keys.edited("'], product", "', '5432:5432'], product");
         let text = balanced(&keys, &format!("{balancer}, {listeners}"));
         assert_eq!(topology(&text).load_balancers[0].idle_timeout.milliseconds, minutes * 60_000, "{text}");
         says(&text, "product-idle-timeout", expected);
@@ -534,7 +535,7 @@ fn the_data_of_rancher_and_of_tags_without_a_version() {
         ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql'", ""),
         ("image: 'own/postgres:stable', volumes: 'data:/var/lib/postgresql/data'", ""),
     ] {
-        says(&with(keys, "").replace("placement: n,", "placement: n-1,"), "data-without-volume", expected);
+        says(&with(keys, "").edited("placement: n,", "placement: n-1,"), "data-without-volume", expected);
     }
 }
 
@@ -669,6 +670,6 @@ fn mongodb_8_fails_on_the_kernel_of_ubuntu_26_04() {
         ("ubuntu-26.04", "image: 'mongo:7.0.41'", ""),
         ("ubuntu-24.04", "image: 'mongo:8.0.30'", ""),
     ] {
-        says(&with(keys, "").replace("debian-13", os), "product-kernel", expected);
+        says(&with(keys, "").edited("debian-13", os), "product-kernel", expected);
     }
 }

@@ -1,5 +1,6 @@
 //! The facts of an operating system reach the rendered files and the findings.
 
+use crate::support::edit::Edit as _;
 use crate::support::examples;
 use crate::support::examples::rendered;
 use crate::support::fixtures::products::{finding, on};
@@ -21,7 +22,7 @@ fn docker_before_20_10_needs_cgroup_v1() {
     for (os, has_v1) in
         [("ubuntu-26.04", false), ("alma-10", false), ("other, systemd: 258", false), ("ubuntu-22.04", true)]
     {
-        let loads = |engine| rancher_topology::load(&on(os).replace("docker-29", engine)).is_ok();
+        let loads = |engine| rancher_topology::load(&on(os).edited("docker-29", engine)).is_ok();
         assert_eq!(["docker-19.03", "docker-20.10", "none"].map(loads), [has_v1, true, true], "{os}");
     }
 }
@@ -44,7 +45,7 @@ fn a_version_of_docker_without_a_package_is_a_warning() {
         for (versions, expected) in [(with, false), (without, true)] {
             for version in versions.split_whitespace() {
                 let report =
-                    rancher_topology::validate(&on(os).replace("docker-29", &format!("docker-{version}")));
+                    rancher_topology::validate(&on(os).edited("docker-29", &format!("docker-{version}")));
                 assert!(report.topology.is_some(), "{os} {version}");
                 assert_eq!(
                     report.findings.iter().any(|one| one.id == "engine-package"),
@@ -54,7 +55,7 @@ fn a_version_of_docker_without_a_package_is_a_warning() {
             }
         }
     }
-    let help = |os, engine| finding(&on(os).replace("docker-29", engine), "no package").help.unwrap();
+    let help = |os, engine| finding(&on(os).edited("docker-29", engine), "no package").help.unwrap();
     assert_eq!(
         help("debian-13", "docker-27"),
         "choose docker-28.1 or later, or the system's own docker-26.1.5"

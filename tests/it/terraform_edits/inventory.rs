@@ -6,6 +6,7 @@ use rancher_topology::change::resources::{FormerNames, ResourceChanges};
 use serde_json::Value;
 
 use crate::support::cli::{assert_says, rancher_gen};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, terraform_tree, topology};
 use crate::support::fixtures::inventory::{INVENTORY, NO_KEY, NO_LOGS, OTHER_KEY};
 use crate::support::fixtures::terraform_edits::{Project, edited};
@@ -75,7 +76,7 @@ fn show_has_the_keys() {
 
 #[test]
 fn a_host_in_a_vpc_with_a_public_range_has_no_known_public_address() {
-    let cluster = topology(&INVENTORY.replace("10.30.", "44.30."));
+    let cluster = topology(&INVENTORY.edited("10.30.", "44.30."));
     assert!(cluster.nodes.iter().all(|node| node.public.is_empty()));
 }
 
@@ -173,7 +174,7 @@ fn the_suggested_former_names_keep_listed_hosts() {
     };
     for (old, new, expected) in [
         (("web", named), ("app", named), Some("web")),
-        (("web", named), ("web", &*named.replace("oak", "fir")), Some("{fir: oak}")),
+        (("web", named), ("web", &*named.edited("oak", "fir")), Some("{fir: oak}")),
         (("web", COUNTED), ("web", named), Some("{elm: web-1, oak: web-2, ash: web-3}")),
         (("web", COUNTED), ("app", numbered), Some("web")),
         (("web", numbered), ("app", COUNTED), Some("web")),
@@ -213,7 +214,7 @@ fn kubernetes_and_tunnels_run_on_listed_hosts() {
     );
     let tree = terraform_tree(&text);
     assert_says(file(&tree, "terraform/nodes-app.tf"), r#""oak" = { subnet = "b", address = "10.0.2.99" }"#);
-    assert_eq!(topology(&text).kubernetes.unwrap().servers.len(), 2);
+    assert_eq!(topology(&text).kubernetes.clone().unwrap().servers.len(), 2);
 
     let tunnel = "tunnels:\n  link: {carries: app, port: 9000, entry: 8080}\n";
     let cluster = topology(&(INVENTORY.to_owned() + tunnel));
@@ -223,7 +224,7 @@ fn kubernetes_and_tunnels_run_on_listed_hosts() {
 #[test]
 fn the_key_and_the_logs_have_their_rights() {
     let tree = terraform_tree(&edited(INVENTORY, &[("snapshots: 0", "snapshots: 3")]));
-    let key = topology(INVENTORY).network.kms_key.unwrap().to_string();
+    let key = topology(INVENTORY).network.kms_key.as_ref().unwrap().to_string();
     for name in ["setup.tf", "deploy-policy.tf", "snapshots.tf"] {
         assert_says(file(&tree, &format!("terraform/{name}")), &format!("] Resource = \"{key}\" Condition"));
     }

@@ -5,6 +5,7 @@ use rancher_topology::fix::Editor;
 use rancher_topology::{load, validate};
 
 use super::says;
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::vpc::{ANSIBLE, Edit, NO_BASTION, SESSIONS, edited};
 
 const MOVED: Edit<'_> = ("10.20.1.10", "10.20.1.11");
@@ -87,7 +88,7 @@ services:
     let fixed = Editor::new(text).unwrap().apply(&[&fix]).unwrap();
     assert!(validate(&fixed).findings.is_empty() && !fixed.contains("groups"), "{fixed}");
 
-    let grouped = text.replace("none}", "none, groups: ssh}")
+    let grouped = text.edited("none}", "none, groups: ssh}")
         + "security-groups: {ssh: {inbound: [{port: 22, from: 10.0.9.0/24}]}}\n";
     let help = validate(&grouped).findings.remove(0).help.unwrap();
     let endpoints = help.rsplit('`').nth(1).unwrap();

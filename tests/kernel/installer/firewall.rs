@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::{WEB, shop};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::lab::with_peers;
 use crate::support::machine::{Machine, deadly, killed, rendered};
@@ -60,7 +61,7 @@ fn rules_that_were_put_there_and_not_loaded_are_loaded_by_the_next_run() {
     machine.done(&node, &["--no-way-back"]);
     let node = rendered(
         &HARDENED
-            .replace("6379/tcp, from: self, purpose: redis", "6379-6380/tcp, from: self, purpose: another"),
+            .edited("6379/tcp, from: self, purpose: redis", "6379-6380/tcp, from: self, purpose: another"),
         &[],
         None,
         &machine.out(),

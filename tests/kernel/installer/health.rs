@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::{WEB, shop};
+use crate::support::edit::Edit as _;
 use crate::support::machine::{Machine, rendered};
 
 #[test]
@@ -12,7 +13,7 @@ fn an_unhealthy_container_is_reported_with_its_reason_and_the_next_step() {
     let node = rendered(&text, &["compose", "systemd", "install"], None, &machine.out());
     let conf = fs::read_to_string(node.join("node.conf")).unwrap();
     assert!(conf.contains("\nPATIENCE=60\n"), "{conf}");
-    fs::write(node.join("node.conf"), conf.replace("PATIENCE=60", "PATIENCE=1")).unwrap();
+    fs::write(node.join("node.conf"), conf.edited("PATIENCE=60", "PATIENCE=1")).unwrap();
     for (state, reason) in [
         (
             "true|true|137|always|2020-01-01T00:00:00Z|false|",
@@ -49,7 +50,7 @@ fn health_is_about_the_installed_containers_and_changes_nothing() {
     let machine = Machine::new();
     let text = shop(WEB);
     let old = rendered(&text, &[], None, &machine.out());
-    let new = rendered(&text.replace("web: ", "site: "), &[], None, &machine.path("new"));
+    let new = rendered(&text.edited("web: ", "site: "), &[], None, &machine.path("new"));
     let health = || {
         let output = machine.install(&new, &["--health"]);
         (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())

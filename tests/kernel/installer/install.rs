@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use super::{WEB, shop};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::lab::script;
 use crate::support::machine::{Machine, deadly, killed, rendered, snapshot};
@@ -264,7 +265,7 @@ fn docker_is_installed_in_the_stated_version_where_there_is_none() {
         let apt = "#!/bin/bash\ncase $* in *docker*) echo \"$*\" >>LOG; printf '#!/bin/bash\\n' >/usr/local/bin/docker\n\
                    chmod +x /usr/local/bin/docker; printf '[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/docker.service ;; esac\n";
         script(&bin, "apt-get", &apt.replace("LOG", machine.path("log").to_str().unwrap()));
-        let text = text.replace("docker-1.12.6", engine);
+        let text = text.edited("docker-1.12.6", engine);
         let node = rendered(&text, &["compose", "systemd", "install"], None, &machine.out());
         machine.log();
         // Compose would be in /usr/bin, which is not this machine's own.

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::{WEB, shop};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::machine::{Machine, SECRETS, rendered};
 
@@ -15,7 +16,7 @@ fn a_wrong_host_or_platform_is_rejected_before_any_change() {
     assert!(machine.refused(&other, &[]).contains("this host is not mgmt-host-2"));
     assert!(machine.refused(&other, &["--any-host"]).contains("the firewall could not be loaded here"));
     let elsewhere =
-        HARDENED.replace("    groups: server-nodes\n", "    groups: server-nodes\n    interfaces: ens5\n");
+        HARDENED.edited("    groups: server-nodes\n", "    groups: server-nodes\n    interfaces: ens5\n");
     let wrong = rendered(&elsewhere, &[], None, &machine.path("wrong"));
     assert!(machine.refused(&wrong, &[]).contains("there is no interface ens5 here"));
     fs::remove_file(machine.path("bin/docker-compose")).unwrap();

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::{WEB, shop};
+use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::machine::{Machine, rendered};
 use crate::support::tools::{program, run};
@@ -15,8 +16,8 @@ fn obsolete_files_are_removed_with_their_units() {
     machine.log();
     // A newer Docker runs health checks itself, and a starter can no longer be replaced.
     let document = HARDENED
-        .replace("docker-1.10.3", "docker-1.13.1")
-        .replace("    replaceable: true", "    replaceable: false");
+        .edited("docker-1.10.3", "docker-1.13.1")
+        .edited("    replaceable: true", "    replaceable: false");
     let new = rendered(&document, &[], None, &machine.path("new"));
     let told = machine.done(&new, &["--no-way-back"]);
     for path in [
@@ -60,8 +61,7 @@ fn new_comments_reload_no_firewall_and_restart_no_container() {
     machine.done(&node, &["--no-way-back"]);
     let edit = |file: &str, from: &str, to: &str| {
         let text = std::fs::read_to_string(node.join(file)).unwrap();
-        assert!(text.contains(from), "{file}");
-        std::fs::write(node.join(file), text.replace(from, to)).unwrap();
+        std::fs::write(node.join(file), text.edited(from, to)).unwrap();
     };
     for file in ["iptables/rules.v4", "iptables/firewall.sh", "compose.yaml"] {
         edit(file, "Rendered by", "Written by");
@@ -83,7 +83,7 @@ fn a_changed_compose_file_updates_running_containers() {
     machine.done(&node, &["--no-way-back"]);
     machine.log();
     let node = rendered(
-        &HARDENED.replace("rancher/server:v1.1.4", "rancher/server:v1.1.3"),
+        &HARDENED.edited("rancher/server:v1.1.4", "rancher/server:v1.1.3"),
         &[],
         None,
         &machine.out(),
@@ -119,7 +119,7 @@ fn edited_files_are_reported_and_kept() {
     let before = machine.state();
     assert!(machine.refused(&node, &[]).contains("  /etc/rancher-gen/compose.yaml\n"));
     // An edited file is kept even if it is no longer rendered.
-    let new = rendered(&HARDENED.replace("docker-1.10.3", "docker-1.13.1"), &[], None, &machine.path("new"));
+    let new = rendered(&HARDENED.edited("docker-1.10.3", "docker-1.13.1"), &[], None, &machine.path("new"));
     let told = machine.refused(&new, &[]);
     assert!(
         told.contains("  /etc/rancher-gen/compose.yaml\n") && told.contains("  /etc/rancher-gen/health.sh\n"),
@@ -187,7 +187,7 @@ fn a_full_disk_leaves_the_installed_files_and_their_list() {
     let only = ["compose", "systemd", "install"];
     machine.done(&rendered(&text, &only, None, &machine.out()), &[]);
     let before = machine.state();
-    let node = rendered(&text.replace("web:1", "web:2"), &only, None, &machine.out());
+    let node = rendered(&text.edited("web:1", "web:2"), &only, None, &machine.out());
     // The state folder is on a separate disk, which is full.
     let full = "own=/var/lib/rancher-gen; cp -a $own /tmp/own.$$ && mount -t tmpfs -o size=64k tmpfs $own && cp /tmp/own.$$/installed $own/ &&\n\
         rm -r /tmp/own.$$; cat /dev/zero >$own/fill 2>/dev/null; bash \"$1\"; echo \"$? $(sha256sum <$own/installed)\"";

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use self::lab::Lab;
 use crate::haproxy::{newest, oldest};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::has;
 use crate::support::tools::installed;
 use crate::support::wait::eventually;
@@ -253,7 +254,7 @@ fn the_check_for_an_outside_balancer_fails_while_no_replica_is_healthy() {
 
 #[test]
 fn checks_are_rare_until_a_request_fails() {
-    let lab = Lab::start(&REPLICAS.replace("interval: 1s", "interval: 1h"), &oldest());
+    let lab = Lab::start(&REPLICAS.edited("interval: 1s", "interval: 1h"), &oldest());
     let checks = || lab.application.checks.load(Ordering::Relaxed);
     eventually("the first checks", || checks() == 2);
     sleep(Duration::from_secs(3));

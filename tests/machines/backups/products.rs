@@ -5,6 +5,7 @@ use std::fs;
 use super::ENTRYPOINT;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, installed, run};
 
 const TOPOLOGY: &str = r#"
@@ -125,7 +126,7 @@ fn mariadb_gets_its_rows_procedures_and_accounts_back() {
     assert_eq!(ask(&cluster, "mysql -N -uapp -pown", "select a from odd.checked"), "0");
 
     let dump = cluster.run("node", "docker exec db mysqldump '-pa $b #c' --databases 'my shop' --hex-blob");
-    fs::write(cluster.desk().join("old.sql"), dump.replace("my shop", "imported") + "\n").unwrap();
+    fs::write(cluster.desk().join("old.sql"), dump.edited("my shop", "imported") + "\n").unwrap();
     cluster.ends_with(0, "restore db --yes --from-file old.sql");
     assert_eq!(ask(&cluster, "mysql -N '-pa $b #c'", "select count(*) from imported.t"), "2");
 }
@@ -210,7 +211,7 @@ fn redis_with_a_password_in_a_file_gets_its_keys_back_on_a_disk_of_its_own() {
     assert_eq!(redis("get a"), "1");
 
     // A server that loses keys at its start stands for any restore that fails silently.
-    cluster.build("node", "redis:7", &ENTRYPOINT.replace("cd /data &&", "cd /data && rm -f dump.rdb &&"));
+    cluster.build("node", "redis:7", &ENTRYPOINT.edited("cd /data &&", "cd /data && rm -f dump.rdb &&"));
     assert_says(&cluster.ends_with(1, "run check-backup-db"), "1 keys do not expire");
 }
 

@@ -6,6 +6,7 @@ use super::ENTRYPOINT;
 use crate::shop_example::{APP, MACHINES, PROXY};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::tools::feed;
 use crate::support::visitor::get;
 use crate::support::wait::eventually;
@@ -85,10 +86,10 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         prepare(&cluster, node);
     }
     let topology = include_str!("../../../examples/shop/topology.yaml")
-        .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
-        .replace("https://s3.example.com", "http://10.70.7.1:8333")
-        .replace("0 * * * *", "@yearly")
-        .replace("0 3 * * *", "@yearly")
+        .edited("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
+        .edited("https://s3.example.com", "http://10.70.7.1:8333")
+        .edited("0 * * * *", "@yearly")
+        .edited("0 3 * * *", "@yearly")
         + "alerts: {webhook: {secret: HOOK}, heartbeat: {secret: BEAT}, traffic-to: 'office:8065'}";
     let (hook, nodes) = (cluster.webhook("10.70.8.1:8065"), MACHINES.map(|(name, _)| name));
     fs::write(cluster.desk().join("secrets.env"), hook.secrets() + SECRETS).unwrap();

@@ -4,6 +4,7 @@ mod generated;
 
 use crate::support::cli::assert_says;
 use crate::support::cluster::System;
+use crate::support::edit::Edit as _;
 use crate::support::site::Site;
 use crate::support::wait::eventually;
 
@@ -122,8 +123,8 @@ fn long_accidents_leave_no_gap_and_failures_name_the_missing_line() {
     site.cluster.ends_with(0, "run tool -- /busybox nc -w2 store 80 -e /busybox true");
     site.cluster.ends_with(1, "run tool -- /busybox nc -w2 10.50.1.11 22 -e /busybox true");
     let without_line =
-        file(&site, "2", "enforce", "store").replace("job: true\n    traffic-to: store", "job: true");
-    let job_calls_site = without_line.replace("-w3, store", "-w3, 10.50.1.12");
+        file(&site, "2", "enforce", "store").edited("job: true\n    traffic-to: store", "job: true");
+    let job_calls_site = without_line.edited("-w3, store", "-w3, 10.50.1.12");
     site.cluster.deploy_fails(&job_calls_site, "", "migrate was blocked from 10.50.1.12:80");
 
     // The way back leaves nothing behind.

@@ -13,6 +13,7 @@ use super::{await_roles, leads};
 use crate::series::Series;
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 #[derive(Debug, Clone, Copy)]
@@ -304,7 +305,7 @@ fn follow_advice(shop: &Shop) -> Vec<String> {
         if advice["effect"] == "repairs" {
             if let Some(line) = advice["action"]["run"].as_str() {
                 let confirmation = if line.starts_with("rancher-gen run ") { "" } else { " --yes" };
-                let line = line.replacen("FILE", "topology.yaml --ssh-config ssh_config", 1) + confirmation;
+                let line = line.edited_once("FILE", "topology.yaml --ssh-config ssh_config") + confirmation;
                 let line = line.replacen("rancher-gen", env!("CARGO_BIN_EXE_rancher-gen"), 1);
                 let mut shell = shop.cluster.operator.command("sh");
                 let output = shell

@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::shop::SECRETS;
 use super::{PEOPLE, await_roles};
 use crate::support::cluster::{Cluster, Disk, System};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, installed};
 use crate::support::wait::eventually;
 
@@ -85,8 +86,7 @@ impl Servers {
 
     #[track_caller]
     pub(super) fn edit(&mut self, old: &str, new: &str) {
-        assert!(self.file.contains(old), "{old}");
-        self.file = self.file.replace(old, new);
+        self.file = self.file.edited(old, new);
         self.write();
     }
 

@@ -11,6 +11,7 @@ use super::customer::{Customer, request};
 use super::{PEOPLE, SERVERS, await_roles};
 use crate::support::builder::BUILDER;
 use crate::support::cluster::{Cluster, Disk, System, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::tools::{installed, program, run};
 use crate::support::wait::eventually;
@@ -43,11 +44,11 @@ impl Shop {
         let file = fs::read_to_string(source.join("topology.yaml"))
             .unwrap()
             .replace(&hosts, "HOSTS")
-            .replace("docker-29", "docker-26")
-            .replace("shop@storage.example.com:backups", "root@198.51.100.201:/srv")
-            .replace("{secret: HOOK}", "{secret: HOOK}, traffic-to: 'internet:8080'")
-            .replace("build: .", "build: site")
-            .replace("listen: 3000", "https: false, listen: 3000");
+            .edited("docker-29", "docker-26")
+            .edited("shop@storage.example.com:backups", "root@198.51.100.201:/srv")
+            .edited("{secret: HOOK}", "{secret: HOOK}, traffic-to: 'internet:8080'")
+            .edited("build: .", "build: site")
+            .edited("listen: 3000", "https: false, listen: 3000");
         let webhook = Webhook::new(cluster.stranger.inside(|| TcpListener::bind("192.0.2.50:8080").unwrap()));
         let mut shop = Self {
             customer: Customer::default(),
@@ -103,8 +104,7 @@ impl Shop {
 
     #[track_caller]
     pub(super) fn edit(&mut self, old: &str, new: &str) {
-        assert!(self.file.contains(old), "{old}");
-        self.file = self.file.replace(old, new);
+        self.file = self.file.edited(old, new);
         self.write();
     }
 

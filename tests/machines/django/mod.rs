@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::tools::{program, run};
 
@@ -69,8 +70,8 @@ fn lab() -> Cluster {
     run(program("cp").arg("-r").arg(top().join("examples/django")).arg(&source));
     let topology = fs::read_to_string(source.join("topology.yaml"))
         .unwrap()
-        .replace("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
-        .replace("build: .", "build: site");
+        .edited("os: debian-13, engine: docker-29", "os: debian-12, engine: docker-20.10.24")
+        .edited("build: .", "build: site");
     cluster.write(&(topology + OWN_CERTIFICATE + "container-firewall: enforce\n"));
 
     let request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout site.key -out site.crt \

@@ -7,6 +7,7 @@ use std::process::{Child, Stdio};
 
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::tools::run;
 use crate::support::wait::eventually;
 
@@ -131,7 +132,7 @@ fn only_encrypted_packets_cross_also_while_the_tunnel_is_dead() {
 fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
     let mut cluster = servers();
     let accepted = "allow: {public-node-traffic: a test, clear-text-traffic: a test}";
-    cluster.deploy(&SITE.replace("mesh: wireguard", accepted), "");
+    cluster.deploy(&SITE.edited("mesh: wireguard", accepted), "");
     let kinds = capture(&cluster, || assert!(downloads(&cluster, "s1")));
     assert_eq!(kinds[0], "protocol 6 from 203.0.113.11 to 203.0.113.12");
 
@@ -147,7 +148,7 @@ fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
 
     // Only s3 blocks the new port, and all nodes go back.
     cluster.run("s3", "iptables -t raw -I PREROUTING -p udp --dport 51999 -j DROP");
-    let other_port = SITE.replace("mesh: wireguard", "mesh: {kind: wireguard, port: 51999}");
+    let other_port = SITE.edited("mesh: wireguard", "mesh: {kind: wireguard, port: 51999}");
     cluster.deploy_fails(&other_port, "", "s1 has its earlier tunnel again");
     eventually("the earlier tunnel", || downloads(&cluster, "s3") && downloads(&cluster, "s1"));
 
@@ -157,14 +158,14 @@ fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
     cluster.off("s3");
     cluster.add("s4", "203.0.113.14/24");
     prepare(&cluster, "s4");
-    let site = SITE.replace("{s1:", "{s4: 203.0.113.14, s1:");
+    let site = SITE.edited("{s1:", "{s4: 203.0.113.14, s1:");
     cluster.deploy(&site, "--skip s3");
     assert!(downloads(&cluster, "s4") && has_peer(&cluster, "s4", &key_of_s3));
 
     // s3 returns with an empty disk, and s1 leaves.
     cluster.replace("s3", SERVERS[2].1);
     prepare(&cluster, "s3");
-    cluster.deploy(&site.replace(" s1: 203.0.113.11,", ""), "");
+    cluster.deploy(&site.edited(" s1: 203.0.113.11,", ""), "");
     assert!(downloads(&cluster, "s3"));
     assert!(!has_peer(&cluster, "s2", &key_of_s1) && !has_peer(&cluster, "s2", &key_of_s3));
     assert_eq!(cluster.run("s2", &device), first_device);
@@ -189,9 +190,9 @@ fn a_server_behind_a_router_joins_a_public_one() {
     cluster.run("s2", "ip route replace default via 192.168.50.1 && echo 'hosts: files' >/etc/nsswitch.conf");
 
     let site = SITE
-        .replace("203.0.113.12, s3: 203.0.113.13", "192.168.50.138")
-        .replace("addresses: 203.0.113.200", "addresses: [203.0.113.200, 192.168.50.2]")
-        .replace(
+        .edited("203.0.113.12, s3: 203.0.113.13", "192.168.50.138")
+        .edited("addresses: 203.0.113.200", "addresses: [203.0.113.200, 192.168.50.2]")
+        .edited(
             "endpoints: {",
             "endpoints: {router: {addresses: 203.0.113.250, traffic-to: 'all:51820/udp'}, ",
         );

@@ -5,6 +5,7 @@ use std::process::{Child, Stdio};
 
 use super::shop::Shop;
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::tools::feed;
 
 const JOBS: &str = r#"  migrate: {image: "lab/servers:1", traffic-to: db, command: [sh, -c, "echo 1"], job: true}
@@ -47,7 +48,7 @@ fn a_job_waits_for_a_dump_a_restore_for_a_job_and_a_lock_can_be_taken() {
     feed(&mut shop.cluster.machines["d1"].command(install), slow);
     shop.cluster.run("d1", "systemctl start --no-block rancher-gen-job@backup-db");
     shop.cluster.wait_for("d1", "[ -e /var/lib/rancher-gen/backups/db/new/dump ]");
-    shop.more = JOBS.replace("echo 1", "echo 2").replace("9991", "9992");
+    shop.more = JOBS.edited("echo 1", "echo 2").edited("9991", "9992");
     assert_says(
         &shop.ends_with(0, "deploy --dry-run"),
         "the job migrate first waits for the end of that dump",
@@ -57,7 +58,7 @@ fn a_job_waits_for_a_dump_a_restore_for_a_job_and_a_lock_can_be_taken() {
 
     // The former holder finishes its job, and neither replaces `web` nor rolls back.
     assert_says(&shop.ends_with(1, "restart web --yes"), "add: --take-lock");
-    shop.more = JOBS.replace("echo 1", "echo 2").replace("9991", "9993");
+    shop.more = JOBS.edited("echo 1", "echo 2").edited("9991", "9993");
     shop.cluster.write(&shop.topology(&["d1"], "d1"));
     let taker = shop.cluster.rancher_gen("deploy --yes --take-lock").stderr(Stdio::piped()).spawn().unwrap();
     shop.cluster.wait_for("d1", "grep -x planning /run/rancher-gen-deployment");

@@ -4,6 +4,7 @@ use std::fs;
 
 use super::shop::{BOX, Shop};
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 
 /// It is healthy only while its password logs in.
 const CLIENT: &str = "  web:
@@ -61,7 +62,7 @@ fn a_deployment_changes_the_stored_copy_of_a_password_and_its_rollback_changes_i
         (vec![PASSWORDS[1]], vec!["second"])
     );
 
-    shop.more = CLIENT.replace("[sleep, infinity]", "['false']");
+    shop.more = CLIENT.edited("[sleep, infinity]", "['false']");
     let printed = deploy(&shop, 1, "PASSWORD=third\nBACKUP_PASSWORD=third", "--rollback-on-failure");
     assert_says(&printed, "these secrets go back");
     CLIENT.clone_into(&mut shop.more);

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::backups::ENTRYPOINT;
 use crate::support::cluster::{Cluster, People};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, installed};
 use crate::support::wait::eventually;
 
@@ -86,7 +87,7 @@ impl Shop {
     }
 
     pub(crate) fn build_database(&self, machine: &str) {
-        let script = ENTRYPOINT.replace("MAJOR=15", &format!("MAJOR={}", self.major));
+        let script = ENTRYPOINT.edited("MAJOR=15", &format!("MAJOR={}", self.major));
         self.cluster.build(machine, &format!("postgres:{}.1", self.major), &script);
     }
 

@@ -10,6 +10,7 @@ use super::SITE;
 use super::lab::{INTERNET, Lab, Process, SERVERS, Server};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, installed, program, run};
 use crate::support::wait::eventually;
 
@@ -105,7 +106,7 @@ fn two_proxies_get_and_renew_a_wildcard() {
 }
 
 fn the_node_refuses_a_provider_that_its_lego_lacks(lab: &Lab) {
-    let file = FILE.replace("rfc2136", "cloudflare") + "allow: {acme-dns-provider: We have our own lego}";
+    let file = FILE.edited("rfc2136", "cloudflare") + "allow: {acme-dns-provider: We have our own lego}";
     lab.cluster.deploy_fails(&file, "--secrets right.env", "cannot use the DNS provider cloudflare");
     lab.cluster.run("shop-1", "test ! -e /etc/haproxy/acme.sh");
 }
@@ -160,8 +161,8 @@ printf 'server {INTERNET}\nkey hmac-sha256:proxies %s\nzone example.com\nupdate 
         &mut cluster.machines["shop-1"].command("cat >/usr/local/bin/hook && chmod +x /usr/local/bin/hook"),
         &hook,
     );
-    let file = FILE.replace("provider: rfc2136", "provider: exec");
-    cluster.deploy(&file.replace("RFC2136_TSIG_KEY: proxies", "EXEC_PATH: /usr/local/bin/hook"), "");
+    let file = FILE.edited("provider: rfc2136", "provider: exec");
+    cluster.deploy(&file.edited("RFC2136_TSIG_KEY: proxies", "EXEC_PATH: /usr/local/bin/hook"), "");
     let before = serial(lab, &SERVERS[0]);
     cluster.run("shop-1", "/etc/haproxy/acme.sh replace '*.example.com'");
     assert_ne!(serial(lab, &SERVERS[0]), before);
@@ -187,7 +188,7 @@ fn a_failed_renewal_is_an_alert(lab: &Lab) {
     // Only a new login makes a deployment try again before the timer does.
     let time_of_failure = || cluster.run("shop-2", "stat -c %y /etc/haproxy/acme/_.example.com.failed");
     let first_failure = time_of_failure();
-    cluster.deploy(&FILE.replace("name: shop\n", "name: shop\ntitle: A shop\n"), "--secrets wrong.env");
+    cluster.deploy(&FILE.edited("name: shop\n", "name: shop\ntitle: A shop\n"), "--secrets wrong.env");
     assert_eq!(time_of_failure(), first_failure);
     cluster.deploy(FILE, "--secrets right.env");
     assert_ne!(serial(lab, &SERVERS[1]), before);
@@ -266,7 +267,7 @@ fn validate_refuses_exactly_the_providers_that_debian_lacks() {
         let listed: BTreeSet<&str> = codes.trim().split(", ").filter(|code| *code != "manual").collect();
         assert!(built.contains("rfc2136") && !built.contains("cloudflare") && listed.is_superset(&built));
         for provider in listed {
-            let report = validate(&FILE.replace("rfc2136", provider).replace("debian-12", system));
+            let report = validate(&FILE.edited("rfc2136", provider).edited("debian-12", system));
             let is_refused =
                 report.findings.iter().any(|finding| finding.message.contains("lacks the DNS provider"));
             assert_eq!(is_refused, !built.contains(provider), "{provider} on {system}");

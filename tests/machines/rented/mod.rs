@@ -11,6 +11,7 @@ use std::fs;
 
 use self::lab::{Lab, SERVERS};
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::tools::run;
 use crate::support::wait::eventually;
 
@@ -217,9 +218,7 @@ fn renewals_and_updates_fail_no_request(lab: &Lab) {
     // The new domain reloads HAProxy while the containers change.
     lab.point("www", &SERVERS[1].public);
     cluster.deploy(
-        &THREE
-            .replace("1.0.0\"", "1.0.1\"")
-            .replace("shop.example.com", "[shop.example.com, www.example.com]"),
+        &THREE.edited("1.0.0\"", "1.0.1\"").edited("shop.example.com", "[shop.example.com, www.example.com]"),
         "",
     );
     assert_eq!(lab.page("203.0.113.17", "www", "/").unwrap(), "shop:1.0.1");

@@ -5,6 +5,7 @@ use std::fs;
 use super::SITE;
 use super::lab::{Lab, SERVERS};
 use crate::support::cli::assert_says;
+use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 /// The stranger and the authority have 198.51.100.250, and are not in the office.
@@ -40,7 +41,7 @@ fn private_sites_and_other_names_get_certificates_and_rules_change_without_a_res
         lab.point(site, &server.public[..1]);
     }
     cluster.stranger.address("eth0", "198.51.100.251/4");
-    let logging = SITE.replace("TITLE", "shop").replace("    def log_message(self, *_): pass\n", "");
+    let logging = SITE.replace("TITLE", "shop").edited("    def log_message(self, *_): pass\n", "");
     cluster.build("shop-1", "example/shop:1", &logging);
     fs::write(desk.join("secrets.env"), "STAGING='#a:$b%*!ä'\n").unwrap();
     fs::write(desk.join("down.html"), "sorry").unwrap();
@@ -62,7 +63,7 @@ fn private_sites_and_other_names_get_certificates_and_rules_change_without_a_res
     let started = || cluster.run("shop-1", "docker inspect -f '{{.State.StartedAt}}' web admin staging");
     let before = started();
     fs::write(desk.join("secrets.env"), "STAGING=second-password\n").unwrap();
-    let closed = FILE.replace("error-page: down.html", "error-page: down.html, maintenance: true");
+    let closed = FILE.edited("error-page: down.html", "error-page: down.html, maintenance: true");
     assert_says(&cluster.deploy(&closed, "--secrets secrets.env"), "maintenance");
     assert_says(&ask(&lab, "shop", ""), "down for maintenance");
     // The node reports it, whatever the file says.

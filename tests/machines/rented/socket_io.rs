@@ -7,6 +7,7 @@ use super::lab::{Lab, Process, SERVERS};
 use crate::support::builder::BUILDER;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{System, on_machines};
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::tools::{installed, program, run};
 
@@ -42,11 +43,11 @@ fn long_polling_websockets_and_the_assets_of_both_versions_work_with_two_replica
     lab.point("chat", &[SERVERS[0].public[0], SERVERS[1].public[0]]);
     let file = fs::read_to_string(example.join("topology.yaml"))
         .unwrap()
-        .replace("debian-13", "debian-12")
-        .replace("docker-29", "docker-20.10.24")
+        .edited("debian-13", "debian-12")
+        .edited("docker-29", "docker-20.10.24")
         + "acme: https://198.51.100.250:14000/dir\n";
 
-    cluster.deploy(&file.replace("    sticky: true\n", ""), "");
+    cluster.deploy(&file.edited("    sticky: true\n", ""), "");
     assert_says(&run(&mut client(&lab, "polling")), "failed:400");
     cluster.deploy(&file, "");
     assert_eq!(run(&mut client(&lab, "polling")), "polling:chat-1 polling:chat-2\n");
@@ -56,7 +57,7 @@ fn long_polling_websockets_and_the_assets_of_both_versions_work_with_two_replica
     let style = fs::read_to_string(example.join("app/src/style.css")).unwrap();
     let page = || lab.page(SERVERS[0].public[0], "chat", "/").unwrap();
     let first_page = page();
-    cluster.write_source("src/style.css", &style.replace("navy", "teal"));
+    cluster.write_source("src/style.css", &style.edited("navy", "teal"));
     cluster.deploy(&file, "");
     assert_ne!(page(), first_page);
     cluster.ends_with(0, "rollback --yes");

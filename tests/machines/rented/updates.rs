@@ -5,6 +5,7 @@ use std::fs;
 use super::lab::{Lab, Process, SERVERS, Server};
 use crate::support::cli::assert_says;
 use crate::support::cluster::System;
+use crate::support::edit::Edit as _;
 
 const FILE: &str = r#"
 name: shop
@@ -69,7 +70,7 @@ fn new_files_secrets_and_servers_fail_no_request_of_a_proxy_on_another_node() {
         lab.cluster.build("shop-1", &format!("example/shop:{version}"), &SITE.replace("VERSION", version));
     }
     let proxy = "      shop-2: {address: 10.0.0.7, public: 198.51.100.42}\nload-balancers: {sites: {placement: shop-2}}\nendpoints:";
-    let mut file = FILE.replace("endpoints:", proxy);
+    let mut file = FILE.edited("endpoints:", proxy);
     lab.cluster.deploy(&file, SECRETS);
     let clients = Process::visitors(lab.client("load").arg(address));
     let mut release = |from: &str, to: &str, page: &str| {
@@ -84,7 +85,7 @@ fn new_files_secrets_and_servers_fail_no_request_of_a_proxy_on_another_node() {
         cache: {image: 'lab/servers:1', placement: shop-1, listen: 6379, health: {probe: {tcp: 6379}}, command: [redis-server]}";
     release("url }}\"}", cache, "shop 2 blue two/keys two%2Fkeys");
 
-    let message = lab.cluster.deploy_fails(&file.replace("shop:2", "shop:crash"), SECRETS, "exit code 7");
+    let message = lab.cluster.deploy_fails(&file.edited("shop:2", "shop:crash"), SECRETS, "exit code 7");
     assert_says(&message, "The old container was not changed");
     assert_eq!(clients.failures(), "");
     lab.cluster.run("shop-1", "! { docker ps -a; iptables -t nat -S; cat /etc/rancher-gen/compose.yaml; } | grep -E 'stand-in|crash'");
@@ -98,7 +99,7 @@ fn five_releases_from_source_fail_no_request_on_one_server() {
         "Dockerfile",
         "FROM lab/servers:1\nCOPY site /\nENTRYPOINT [\"/usr/bin/python3\", \"/site\"]\n",
     );
-    let file = FILE.replace("image: example/shop:1", "build: app");
+    let file = FILE.edited("image: example/shop:1", "build: app");
     let commit = |version| lab.cluster.write_source("site", &SITE.replace("VERSION", version));
     let serves = |version| assert_says(&lab.page(address, "shop", "/").unwrap(), &format!("shop {version} "));
     commit("0");

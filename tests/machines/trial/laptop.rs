@@ -6,6 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::top;
 use crate::support::tools::{against_schema, feed, installed, program, run};
@@ -56,8 +57,7 @@ impl Laptop {
     #[track_caller]
     pub(super) fn edit(&self, path: &str, old: &str, new: &str) {
         let text = self.read(path);
-        assert!(text.contains(old), "{path} lacks {old}");
-        self.write(path, &text.replace(old, new));
+        self.write(path, &text.edited(old, new));
     }
 
     pub(super) fn import(&self, archive: &str, image: &str) {
@@ -92,7 +92,7 @@ impl Laptop {
     pub(super) fn build_database(&self, image: &str) {
         // The user `postgres` has its database already.
         let script = include_str!("../backups/entrypoint")
-            .replace("  createdb", "  [ $POSTGRES_USER = postgres ] || createdb");
+            .edited("  createdb", "  [ $POSTGRES_USER = postgres ] || createdb");
         self.build_script(image, &script, "ENV POSTGRES_USER=postgres");
     }
 

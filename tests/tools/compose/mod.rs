@@ -14,6 +14,7 @@ use rancher_topology::topology::{
 use serde_json::Value;
 
 use crate::support::compose::{Generation, Service, Services, config, config_with, yaml};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{AS_WRITTEN, HARDENED, file, onto, rendered, topology};
 use crate::support::tools::{program, run};
 
@@ -27,8 +28,8 @@ struct Case {
 
 fn with_engine(text: &str, engine: &str, os: &str) -> String {
     assert!(text.contains("engine: docker-1.10.3") && text.contains("os: centos-7"));
-    text.replace("engine: docker-1.10.3", &format!("engine: {engine}"))
-        .replace("os: centos-7", &format!("os: {os}"))
+    text.edited("engine: docker-1.10.3", &format!("engine: {engine}"))
+        .edited("os: centos-7", &format!("os: {os}"))
 }
 
 fn cases() -> Vec<Case> {
@@ -39,7 +40,7 @@ fn cases() -> Vec<Case> {
         Case { name: "hardened", text: HARDENED.into(), generation: one, schema: v2_0 },
         Case {
             name: "engine 1.12",
-            text: with_engine(&AS_WRITTEN.replace("count: 3 ", "count: 1 "), "docker-1.12.6", "centos-7"),
+            text: with_engine(&AS_WRITTEN.edited("count: 3 ", "count: 1 "), "docker-1.12.6", "centos-7"),
             generation: one,
             schema: Some("config_schema_v2.1.json"),
         },
@@ -137,8 +138,9 @@ fn expected_service(
         service.after.iter().filter_map(|id| here(*id)).map(name).collect();
     let network_mode = match service.network {
         ServiceNetwork::Host => "host".to_owned(),
-        ServiceNetwork::Bridge { .. } if service.in_service_network => String::new(),
-        ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => "bridge".to_owned(),
+        ServiceNetwork::Services { .. } | ServiceNetwork::Bridges(_) => String::new(),
+        ServiceNetwork::None => "none".to_owned(),
+        ServiceNetwork::DefaultBridge { .. } | ServiceNetwork::Overlays(_) => "bridge".to_owned(),
         ServiceNetwork::Of(owner) => {
             let owner = here(owner).unwrap();
             depends_on.insert(name(owner));
@@ -173,7 +175,7 @@ fn expected_service(
         .map(|file| format!("/etc/rancher-gen/files/{}{}:{}:ro", name(instance), file.path, file.path));
     Service {
         container: name(instance),
-        image: service.image.clone(),
+        image: service.image().unwrap().to_owned(),
         command,
         network_mode,
         ports,
@@ -292,11 +294,11 @@ fn no_key_conflicts_with_the_network_mode() {
 
     // Adds `expose` to a container with `network-of` and to a container with host networking.
     let exposing = AS_WRITTEN
-        .replace(
+        .edited(
             "    network-of: rancher-ha-parent\n    listen: [8080]",
             "    network-of: rancher-ha-parent\n    expose: [8080]",
         )
-        .replace("    network: host\n", "    network: host\n    expose: [80]\n");
+        .edited("    network: host\n", "    network: host\n    expose: [80]\n");
     let mut notes = 0;
     for text in cases().into_iter().map(|case| case.text).chain([exposing]) {
         let all = rendered(&text);
@@ -314,7 +316,7 @@ fn no_key_conflicts_with_the_network_mode() {
 fn the_containers_of_each_node_are_counted_by_starter() {
     // rancher-ha is one container and starts 4 + 4·N more. Cattle starts the rest.
     for (count, of_cattle) in [(1, vec![11]), (3, vec![6, 6, 5]), (5, vec![6, 6, 5, 3, 3])] {
-        let tree = rendered(&AS_WRITTEN.replace("count: 3 ", &format!("count: {count} "))).tree;
+        let tree = rendered(&AS_WRITTEN.edited("count: 3 ", &format!("count: {count} "))).tree;
         let mut all = 0;
         for (position, of_cattle) in of_cattle.into_iter().enumerate() {
             let node = format!("nodes/mgmt-host-{}", position + 1);

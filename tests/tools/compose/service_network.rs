@@ -1,6 +1,7 @@
 //! Every compose format declares the service network.
 
 use crate::support::compose::{Generation, config, yaml};
+use crate::support::edit::Edit as _;
 use crate::support::examples::{file, onto, rendered};
 use crate::support::fixtures::compose::SHOP;
 
@@ -11,7 +12,7 @@ fn every_compose_format_declares_the_network() {
         ("docker-1.12.6", Some("config_schema_v2.1.json"), Generation::One),
         ("docker-27.3.1", None, Generation::Two),
     ] {
-        let tree = rendered(&SHOP.replace("NETWORK", "").replace("docker-27.3.1", engine)).tree;
+        let tree = rendered(&SHOP.replace("NETWORK", "").edited("docker-27.3.1", engine)).tree;
         let folder = tempfile::tempdir().unwrap();
         onto(&tree, folder.path());
         for name in ["compose.yaml", "compose.scheduler.yaml"] {

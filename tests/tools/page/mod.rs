@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::support::cli::rancher_gen;
+use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::fixtures::map::{EXAMPLES, SITES, many};
 use crate::support::tools;
@@ -84,7 +85,7 @@ fn each_flow_of_rancher_1_can_be_followed() {
 
 #[test]
 fn no_text_overlaps_with_many_nodes_many_services_or_long_names() {
-    let long = many(1, 2, 3).replace("service-", &"W".repeat(40)).replace("pool-", &"m".repeat(40));
+    let long = many(1, 2, 3).edited("service-", &"W".repeat(40)).edited("pool-", &"m".repeat(40));
     visit_texts(
         script("rendered.cjs", "layout"),
         &[many(10, 5, 12), many(8, 3, 8), many(2, 25, 100), many(1, 1, 0), long],

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::private::PRIVATE;
 use super::project::RENAMES;
+use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, onto, rendered, web_aws, without_docs};
 use crate::support::fixtures::inventory::INVENTORY;
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
@@ -53,7 +54,7 @@ fn two_calls_of_the_module_have_their_own_names_and_the_callers_tags() {
     for resource in tagged.filter(|one| one["type"] != "aws_s3_object") {
         assert_eq!(resource["values"]["tags"]["Team"], "sales", "{}", resource["address"]);
     }
-    fs::write(folder.path().join("main.tf"), CALLER.replace("blue", "Blue")).unwrap();
+    fs::write(folder.path().join("main.tf"), CALLER.edited("blue", "Blue")).unwrap();
     let refused = folder.terraform(&[], "plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("lowercase letters"));
 }

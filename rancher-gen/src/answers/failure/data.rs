@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
 use rancher_topology::failure::{Failure, Outcome, Simulation, Thing};
-use rancher_topology::rollout::planning::is_on_data_disk;
-use rancher_topology::rollout::{DataNeed, data_need, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{DataNeed, data_need};
 use rancher_topology::topology::{Backup, NodeId, ServiceId, Traffic, TrafficTarget};
 use serde::Serialize;
 
@@ -56,7 +56,7 @@ pub(crate) fn losses(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Data
 
 /// True if a folder of a failed node is lost too. A data disk outlasts its machine, but not its zone.
 pub(crate) fn goes_with_node(topology: &Topology, outcome: &Outcome, node: NodeId, path: &str) -> bool {
-    !is_on_data_disk(topology, node, path)
+    !topology.is_on_data_disk(node, path)
         || outcome.failures.iter().any(|failure| matches!(failure, Failure::Zone(_)))
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn extent(
         .pool_of(node)
         .data_disk
         .as_ref()
-        .is_some_and(|disk| is_on_data_disk(topology, node, path) && *disk.snapshots > 0);
+        .is_some_and(|disk| topology.is_on_data_disk(node, path) && *disk.snapshots > 0);
     let has_failed = |storage: &Traffic| match &storage.to {
         TrafficTarget::Pool(pool) => topology[*pool].nodes.iter().any(is_lost),
         TrafficTarget::Services(ids) => ids.iter().flat_map(|id| &topology[*id].placement).all(is_lost),

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use itertools::Itertools as _;
 use rancher_topology::failure::{Cause, Choice, Cut, Failure, Loss, Outcome, Simulation, Thing, ZoneId};
 use rancher_topology::topology::NodeId;
 
@@ -33,7 +34,7 @@ pub(crate) const fn thing_kind(thing: Thing) -> &'static str {
 /// Joins names with commas. A long list ends in "and N more".
 pub(crate) fn listed<T: AsRef<str>>(names: &[T]) -> String {
     let shown = if names.len() > MOST { 3 } else { names.len() };
-    let mut out = names[..shown].iter().map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
+    let mut out = names[..shown].iter().map(AsRef::as_ref).join(", ");
     if shown < names.len() {
         let _ = write!(out, " and {} more", names.len() - shown);
     }

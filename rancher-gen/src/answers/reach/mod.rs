@@ -10,8 +10,7 @@ use rancher_topology::reach::{
     Alike, Cause, Change, Hop, Pairs, ReachEndpoint, Reachability, Refusal, Via, Way,
 };
 use rancher_topology::scalar::Ports;
-use rancher_topology::topology::DatabaseCluster;
-use rancher_topology::topology::{DomainRoute, Endpoint, EndpointError};
+use rancher_topology::topology::{DatabaseCluster, DomainRoute, Endpoint, EndpointError};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -12,6 +12,7 @@ use std::fmt::Write as _;
 use crate::output::terraform::address_of;
 use crate::report::wrapped;
 use indexmap::{IndexMap, IndexSet};
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::change::resources::{
     Cause, Effect, FormerNames, MissingRename, Resource, ResourceChange, ResourceChanges,
@@ -19,8 +20,6 @@ use rancher_topology::change::resources::{
 use rancher_topology::scalar::Name;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use words::joined;
 
 /// The Terraform folder in commands, unless `--out` names another one.
 pub(super) const FOLDER: &str = "rendered/terraform";
@@ -149,7 +148,7 @@ impl Apply {
             let data = (!data.is_empty()).then(|| {
                 format!(
                     "data loss: {}. Back the data up, or first move these services in a separate edit",
-                    joined(data)
+                    data.iter().join(", ")
                 )
             });
             let help = remedy.map(|text| format!("help: {text}"));
@@ -212,10 +211,10 @@ fn paragraph(title: &str, lines: impl Iterator<Item = String>) -> String {
 
 fn rename(missing: &MissingRename) -> Rename {
     let value = match &missing.former {
-        FormerNames::Names(names) if names.len() == 1 => joined(names),
-        FormerNames::Names(names) => format!("[{}]", joined(names)),
+        FormerNames::Names(names) if names.len() == 1 => names.iter().join(", "),
+        FormerNames::Names(names) => format!("[{}]", names.iter().join(", ")),
         FormerNames::Nodes(nodes) => {
-            format!("{{{}}}", joined(nodes.iter().map(|(node, former)| format!("{node}: {former}"))))
+            format!("{{{}}}", nodes.iter().map(|(node, former)| format!("{node}: {former}")).join(", "))
         }
     };
     Rename { place: missing.place.clone(), line: format!("renamed-from: {value}") }

@@ -1,11 +1,7 @@
 //! The words for an effect on a resource: title, reason and remedy.
 
+use itertools::Itertools as _;
 use rancher_topology::change::resources::{Cause, Effect, Resource, ResourceChange, Setting};
-
-/// Joins all items with commas.
-pub(super) fn joined(all: impl IntoIterator<Item = impl ToString>) -> String {
-    all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>().join(", ")
-}
 
 /// Returns the kind and the name of a resource.
 pub(super) fn named(resource: &Resource) -> (&'static str, String) {
@@ -102,7 +98,7 @@ pub(super) fn reason(change: &ResourceChange) -> String {
         Cause::Removed => "no longer in the topology".to_owned(),
         Cause::Renamed => "without `renamed-from`, Terraform treats a new name as a new resource".to_owned(),
         Cause::Changed(what, from, to) => format!("{} changes from {from} to {to}", setting(*what)),
-        Cause::Revoked(grants) => format!("`access` no longer allows {}", joined(grants)),
+        Cause::Revoked(grants) => format!("`access` no longer allows {}", grants.iter().join(", ")),
         Cause::RoleRemoved => {
             "without `access`, an existing node has no role that Terraform manages".to_owned()
         }
@@ -116,7 +112,7 @@ pub(super) fn reason(change: &ResourceChange) -> String {
         Cause::Network => "the network is replaced".to_owned(),
         Cause::Subnet(name) => format!("subnet {name} is deleted or replaced"),
         Cause::NewSubnets(names) => {
-            format!("the id of a new subnet ({}) is unknown during the plan", joined(names))
+            format!("the id of a new subnet ({}) is unknown during the plan", names.iter().join(", "))
         }
         Cause::AddressInUse(address, node) => format!("{node} still has the address {address}"),
     }

@@ -9,17 +9,17 @@ use crate::report::Source;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, Addresses, HostAudit, HostDifference, NeededBy};
 use rancher_topology::flow::FlowGraph;
-use rancher_topology::netfilter::{Decision, Kind, RuleSet};
+use rancher_topology::netfilter::{Decision, RuleSet};
 use rancher_topology::packet::Family;
 use rancher_topology::policy::needs_direct_routing;
+use rancher_topology::scalar::DifferenceKind;
 use rancher_topology::topology::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Answer;
 use crate::cli::rules::FamilyName;
-use crate::cli::words;
-use crate::cli::{Compared, Failure, input};
+use crate::cli::{Compared, Failure, input, words};
 
 /// The drift of a node's rule set.
 #[derive(Serialize, JsonSchema)]
@@ -172,11 +172,11 @@ fn rules(
     Ok(read.rules)
 }
 
-const KINDS: [(Kind, &str, &str); 4] = [
-    (Kind::Admits, "admits", "allowed, but the topology blocks it"),
-    (Kind::Refuses, "refuses", "blocked, but the topology allows it"),
-    (Kind::MayAdmit, "may-admit", "may be allowed, but the topology blocks it"),
-    (Kind::MayRefuse, "may-refuse", "may be blocked, but the topology allows it"),
+const KINDS: [(DifferenceKind, &str, &str); 4] = [
+    (DifferenceKind::Admits, "admits", "allowed, but the topology blocks it"),
+    (DifferenceKind::Refuses, "refuses", "blocked, but the topology allows it"),
+    (DifferenceKind::MayAdmit, "may-admit", "may be allowed, but the topology blocks it"),
+    (DifferenceKind::MayRefuse, "may-refuse", "may be blocked, but the topology allows it"),
 ];
 
 impl Host<'_> {

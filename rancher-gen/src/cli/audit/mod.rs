@@ -12,6 +12,7 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use crate::exit::Exit;
+use itertools::Itertools as _;
 use rancher_topology::topology::NodeId;
 use rancher_topology::{Topology, diagnostic};
 use schemars::{JsonSchema, Schema};
@@ -149,7 +150,7 @@ pub(super) fn exit(answers: &[Answer]) -> Exit {
 
 /// The answers, and then their notes. A note about a file that several answers depend on is printed once.
 pub(super) fn human(answers: &[Answer]) -> String {
-    let mut out = answers.iter().map(|answer| answer.human.as_str()).collect::<Vec<_>>().join("\n");
+    let mut out = answers.iter().map(|answer| answer.human.as_str()).join("\n");
     let mut printed = BTreeSet::new();
     for note in answers.iter().flat_map(|answer| &answer.notes) {
         if printed.is_empty() {

@@ -7,6 +7,7 @@ use crate::exit::Exit;
 use crate::output::terraform::described_address;
 use crate::read::terraform;
 use crate::report::Source;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::audit::{self, ResourceDifference};
 use rancher_topology::document::Provider;
@@ -216,13 +217,12 @@ fn words(one: &ResourceDifference) -> (&'static str, String) {
 
 /// Lists the unexpected and the missing items of a set.
 fn several(live: &BTreeSet<audit::Item>, model: &BTreeSet<audit::Item>) -> String {
-    let list = |these: &BTreeSet<audit::Item>, those: &BTreeSet<audit::Item>| {
-        these.difference(those).map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    };
+    let list =
+        |these: &BTreeSet<audit::Item>, those: &BTreeSet<audit::Item>| these.difference(those).join(", ");
     let (more, less) = (list(live, model), list(model, live));
     let more = (!more.is_empty()).then(|| format!("unexpected {more}"));
     let less = (!less.is_empty()).then(|| format!("missing {less}"));
-    more.into_iter().chain(less).collect::<Vec<_>>().join("; ")
+    more.into_iter().chain(less).join("; ")
 }
 
 fn resource(one: &ResourceDifference) -> Resource {

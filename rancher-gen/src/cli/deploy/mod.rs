@@ -10,7 +10,7 @@ mod terminal;
 
 use std::path::{Path, PathBuf};
 
-use crate::deploy::{self, Options, Secrets, Version};
+use crate::deploy::{self, Options, Request, Restore, Secrets, Version};
 use crate::exit::Exit;
 use crate::report::{Source, human_report, human_summary};
 use rancher_topology::document::Deploy;
@@ -25,48 +25,12 @@ pub(super) use printer::{Kind, Run, refusal};
 pub(super) use terminal::on_interruption;
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
-    run_with(args, &args.options(), &[])
+    run_with(args, &Request::deployment(&args.options()), &[])
 }
 
-/// Deploys a file with the further task that `choose` sets.
-pub(super) fn operate(
-    common: CommonArgs,
-    secrets: Vec<PathBuf>,
-    choose: impl FnOnce(&mut Options),
-) -> Result<Exit, Failure> {
-    operate_with(common, secrets, &[], choose)
-}
-
-/// Like `operate`. `other_secrets` are the files with the secrets of another environment.
-pub(super) fn operate_with(
-    common: CommonArgs,
-    secrets: Vec<PathBuf>,
-    other_secrets: &[PathBuf],
-    choose: impl FnOnce(&mut Options),
-) -> Result<Exit, Failure> {
-    let (image, moves, upgrade, leave, pull, mode, open_firewalls, rollback_on_failure) = Default::default();
-    let args = Args {
-        only_build: Vec::new(),
-        secrets,
-        image,
-        moves,
-        upgrade,
-        leave,
-        pull,
-        rollback_on_failure,
-        retire: Vec::new(),
-        at_once: None,
-        mode,
-        open_firewalls,
-        common,
-    };
-    let mut options = args.options();
-    choose(&mut options);
-    run_with(&args, &options, other_secrets)
-}
-
-fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result<Exit, Failure> {
-    let common = &args.common;
+/// Deploys a file for a request. `other_secrets` are the files with the secrets of another environment.
+pub(super) fn run_with(args: &Args, request: &Request, other_secrets: &[PathBuf]) -> Result<Exit, Failure> {
+    let (common, options) = (&args.common, &args.options());
     let file = common.input.file();
     if file.is_none() && (!args.image.is_empty() || args.secrets.iter().any(|path| path.as_os_str() == "-")) {
         return Err(Failure::said(
@@ -88,8 +52,8 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
     }
     let topology = without_errors(&source, report)?;
     common.sources.project(&common.input).check_builds(&topology)?;
-    options.check(&topology)?;
-    let needs_ssh = !other_secrets.is_empty() || matches!(options.source, deploy::Source::File(_));
+    request.check(&topology, options)?;
+    let needs_ssh = !other_secrets.is_empty() || matches!(request.source(), Some(deploy::Source::File(_)));
     if needs_ssh && *topology.deploy == Deploy::SystemsManager {
         return Err(Failure::said(
             Exit::Usage,
@@ -112,7 +76,7 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
     let mut edited = file.filter(|_| source.text != read.source.text);
     let mut random_secrets = Vec::new();
     if let Some(trial) = trial {
-        random_secrets = trial.prepare_deployment(version.topology(), options, &mut secrets)?;
+        random_secrets = trial.prepare_deployment(version.topology(), request, options, &mut secrets)?;
         if let Some(path) = edited.take() {
             super::tell(&format!(
                 "note: only the trial gets the new image, and {} stays as it is\n",
@@ -126,7 +90,9 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
         None => Ok(()),
     };
     let mut run = Run::new(common, version.topology())?;
-    name_restore(&mut run, options, version.topology().environment.as_deref());
+    if let Some(restore) = request.restore() {
+        name_restore(&mut run, restore, version.topology().environment.as_deref());
+    }
     if args.open_firewalls {
         return open_firewalls(&run, &version, options);
     }
@@ -149,7 +115,7 @@ fn run_with(args: &Args, options: &Options, other_secrets: &[PathBuf]) -> Result
         let failure = failure.and("run these commands, and then this one again:");
         return Err(commands.into_iter().fold(failure, Failure::and));
     }
-    let report = run.cluster.deploy(&version, &secrets, options, |plan| {
+    let report = run.cluster.install(&version, &secrets, request, options, &|plan| {
         let starts = run.confirm(plan, !options.moves.is_empty())?;
         if starts {
             edit()?;
@@ -178,18 +144,15 @@ pub(super) fn without_errors(source: &Source, report: Report) -> Result<Topology
 }
 
 /// Gives a restore or an upgrade its name in the messages. Between two environments, the question names the direction.
-fn name_restore(run: &mut Run<'_>, options: &Options, environment: Option<&str>) {
-    if options.restore.is_empty() {
-        return;
-    }
-    run.kind = match options.source {
+fn name_restore(run: &mut Run<'_>, restore: &Restore, environment: Option<&str>) {
+    run.kind = match restore.source {
         deploy::Source::LastDump => Kind::Upgrade,
         deploy::Source::SetAside => Kind::Undo,
         _ => Kind::Restore,
     };
-    if let (deploy::Source::Environment(from), Some(to)) = (&options.source, environment) {
+    if let (deploy::Source::Environment(from), Some(to)) = (&restore.source, environment) {
         run.question =
-            format!("Replace the data of {} in {to} with the data from {from}?", listed(&options.restore));
+            format!("Replace the data of {} in {to} with the data from {from}?", listed(&restore.services));
     }
 }
 
@@ -203,7 +166,7 @@ fn read_secrets(args: &Args, topology: &Topology) -> Result<Secrets, Failure> {
         "--secrets is for ssh and for builds, and these nodes read their secrets from Parameter Store",
     );
     let remedy = "`deploy` prints the command that creates each missing parameter";
-    let mut builds = topology.services.iter().filter_map(|service| service.build.as_ref());
+    let mut builds = topology.services.iter().filter_map(|service| service.build());
     if builds.all(|build| build.secrets.is_empty()) {
         return Err(refusal.and(format!("leave it out: {remedy}")));
     }

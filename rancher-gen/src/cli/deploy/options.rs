@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::deploy::{Options, Refusal, Source};
+use crate::deploy::{Options, Refusal};
 use crate::template::Templates;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
@@ -55,7 +55,7 @@ pub(in crate::cli) struct Args {
     /// Start the service even if its data is gone, has not been copied or converted, or exists only in its
     /// backups
     #[arg(long, value_name = "SERVICE", value_delimiter = ',', help_heading = OVERRIDES, hide_short_help = true)]
-    pub(super) leave: Vec<String>,
+    pub(in crate::cli) leave: Vec<String>,
     /// Uninstall the machine with this address, because a clone replaces it. The data remains on the
     /// uninstalled machine
     #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with = "rollback_on_failure", help_heading = OVERRIDES, hide_short_help = true)]
@@ -147,14 +147,31 @@ fn risks() -> PossibleValuesParser {
 }
 
 impl Args {
+    /// Returns the arguments of a deployment for a command that has none of the further options of `deploy`.
+    pub(in crate::cli) const fn plain(common: CommonArgs, secrets: Vec<PathBuf>) -> Self {
+        Self {
+            common,
+            secrets,
+            image: Vec::new(),
+            moves: Vec::new(),
+            upgrade: Vec::new(),
+            leave: Vec::new(),
+            pull: Vec::new(),
+            only_build: Vec::new(),
+            retire: Vec::new(),
+            at_once: None,
+            mode: None,
+            open_firewalls: false,
+            rollback_on_failure: false,
+        }
+    }
+
     pub(super) fn options(&self) -> Options {
         let mut options = self.common.options();
         (options.moves, options.leave, options.pull) =
             (self.moves.clone(), self.leave.clone(), self.pull.clone());
         (options.mode, options.at_once) = (self.mode.clone(), self.at_once.unwrap_or_default().into());
-        if !self.upgrade.is_empty() {
-            (options.restore, options.source) = (self.upgrade.clone(), Source::LastDump);
-        }
+        options.upgrade.clone_from(&self.upgrade);
         options.only_build.clone_from(&self.only_build);
         options.retire.clone_from(&self.retire);
         options.secrets_files.clone_from(&self.secrets);
@@ -177,7 +194,8 @@ impl CommonArgs {
             skip: Vec::new(),
             adopt: Vec::new(),
             take_lock: false,
-            accept: Vec::new(),
+            // The nodes lack the volumes of the projects in `takes-over`, which are on the real servers.
+            accept: vec!["take-over-data".to_owned()],
             force: false,
             save_survey: None,
             templates,

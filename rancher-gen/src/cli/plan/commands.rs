@@ -4,14 +4,15 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use crate::deploy::{Consent, Obstacle, Refusal};
-use crate::output::ssh;
+use crate::output::{needs_deploy, ssh};
 use crate::quote::sh;
 use indexmap::IndexSet;
 use rancher_topology::change;
+use rancher_topology::change::Fate;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::document::Deploy;
 use rancher_topology::failure::Thing;
-use rancher_topology::rollout::{Action, Fate, Plan, Reason, needs_deploy};
+use rancher_topology::rollout::{Action, Plan, Reason};
 use rancher_topology::topology::{NodeId, Service, ServiceId, Topology};
 
 use super::Planned;

@@ -3,8 +3,9 @@
 use std::fmt::Write as _;
 
 use crate::deploy::Consent;
-use rancher_topology::change::{DataRisk, MismatchKind};
+use rancher_topology::change::DataRisk;
 use rancher_topology::failure::{Simulation, Thing};
+use rancher_topology::product::MismatchKind;
 use rancher_topology::rollout::{Interruption, Reason};
 
 use super::Planned;

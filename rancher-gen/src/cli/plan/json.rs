@@ -3,8 +3,9 @@
 use crate::answers::interruptions::reason;
 use crate::deploy::{Obstacle, Task};
 use crate::exit::Exit;
+use rancher_topology::change::{self, Fate};
 use rancher_topology::failure::Simulation;
-use rancher_topology::rollout::{self, Action, Fate, Reason};
+use rancher_topology::rollout::{self, Action, Reason};
 use rancher_topology::scalar::Name;
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
@@ -208,13 +209,13 @@ pub(super) fn printed(planned: &Planned<'_>) -> Printed {
     }
 }
 
-fn folder(planned: &Planned<'_>, folder: &rollout::Folder, fate: Fate) -> Folder {
+fn folder(planned: &Planned<'_>, folder: &change::Folder, fate: Fate) -> Folder {
     let (fate, to) = match fate {
         Fate::Copied { to, .. } => ("copied", Some(to)),
         Fate::Replicated { to, .. } => ("replicated", Some(to)),
         _ => ("stranded", fate.stops().map(|(_, to)| to)),
     };
-    let rollout::Folder { node, service, path, .. } = folder.clone();
+    let change::Folder { node, service, path, .. } = folder.clone();
     Folder { node, service, path, fate, to: to.map(|node| planned.new[node].name.to_string()) }
 }
 

@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 
 use crate::deploy::{Consent, Obstacle, Refusal};
 use crate::report::wrapped;
+use itertools::Itertools as _;
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::change::{DataChange, DataRisk};
 use rancher_topology::failure::{Simulation, Thing};
-use rancher_topology::rollout::needs_deploy;
 use rancher_topology::topology::ServiceId;
 
 use super::Planned;
@@ -17,6 +17,7 @@ use super::headline::headline;
 use crate::cli::diff::data;
 use crate::cli::simulate::words::listed;
 use crate::cli::table::narrow_table;
+use crate::output::needs_deploy;
 
 /// The width at which text wraps: 80 columns minus the hanging indent.
 const WIDTH: usize = 78;
@@ -103,7 +104,7 @@ fn obstacles(planned: &Planned<'_>) -> String {
     let row = |one: &Obstacle| {
         [
             one.option.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string),
-            one.reason.lines().filter(|line| !is_for_file(one, line)).collect::<Vec<_>>().join(" "),
+            one.reason.lines().filter(|line| !is_for_file(one, line)).join(" "),
         ]
     };
     let mut text = narrow_table(

@@ -4,7 +4,7 @@ use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
 use std::process::Stdio;
 
-use crate::deploy::{Backup, Cluster, Refusal, Secrets, Version};
+use crate::deploy::{Backup, Cluster, Refusal, Restore, Secrets, Version};
 use crate::exit::Exit;
 use rancher_topology::Topology;
 use rancher_topology::topology::BackupMethod;
@@ -62,10 +62,11 @@ fn host_with_dumps(topology: &Topology, service: &str, skip: &[String]) -> Resul
 /// Returns the backup that a restore would take. Other obstacles of that restore do not matter.
 fn choose(cluster: &Cluster<'_>, version: &Version, args: &Args) -> Result<Backup, Failure> {
     let mut options = args.common.options();
-    (options.restore, options.backups, options.dry_run) = (args.services.clone(), args.backup.clone(), true);
+    options.dry_run = true;
+    let restore = Restore { backups: args.backup.clone(), ..Restore::new(&args.services) };
     options.folder =
         args.common.input.file().and_then(Path::parent).map_or_default(|folder| Path::new(".").join(folder));
-    let plan = cluster.deploy(version, &Secrets::default(), &options, |_| Ok(false))?.plan;
+    let plan = cluster.restore(version, &Secrets::default(), restore, &options, |_| Ok(false))?.plan;
     if let Some(chosen) = plan.backups.iter().find(|backup| backup.is_chosen) {
         return Ok(chosen.clone());
     }

@@ -5,11 +5,11 @@ mod plain;
 
 use std::path::PathBuf;
 
-use crate::deploy::{DatabaseCopy, Maintenance, PointInTime, Source};
+use crate::deploy::{DatabaseCopy, Maintenance, PointInTime, Request, Restore, Source};
 use crate::exit::Exit;
 
 use super::Failure;
-use super::deploy::{CommonArgs, maintenance, operate_with};
+use super::deploy::{self, CommonArgs, maintenance};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -104,10 +104,10 @@ pub(super) fn run(args: Args) -> Result<Exit, Failure> {
         _ if args.undo => Source::SetAside,
         _ => Source::Backups,
     };
-    operate_with(args.common, args.secrets, &args.from_secrets, |options| {
-        (options.restore, options.backups, options.leave) = (args.services, args.backup, args.leave);
-        options.source = source;
-    })
+    let request = Request::Restore(Restore { services: args.services, backups: args.backup, source });
+    let mut deploy_args = deploy::Args::plain(args.common, args.secrets);
+    deploy_args.leave = args.leave;
+    deploy::run_with(&deploy_args, &request, &args.from_secrets)
 }
 
 fn parse_time(text: &str) -> Result<PointInTime, String> {

@@ -10,11 +10,10 @@ use rancher_topology::Topology;
 use rancher_topology::document::Deploy;
 
 use super::Event;
-use crate::cli::advice;
 use crate::cli::connection::ConnectionArgs;
 use crate::cli::input::Input;
 use crate::cli::remote::locked;
-use crate::cli::status;
+use crate::cli::{advice, status};
 
 /// The pause between two rounds. Systems Manager records each call, and limits their rate.
 const PAUSE: Duration = Duration::from_secs(5);

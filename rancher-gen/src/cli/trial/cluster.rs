@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
 
-use crate::deploy::{Options, Secrets, Source};
+use crate::deploy::{Options, Request, Secrets, Source};
 use crate::exit::Exit;
 use crate::template::built_in_file;
 use crate::tree::digest;
@@ -126,10 +126,11 @@ impl Trial {
     pub(in crate::cli) fn prepare_deployment(
         &self,
         topology: &Topology,
+        request: &Request,
         options: &Options,
         values: &mut Secrets,
     ) -> Result<Vec<String>, Failure> {
-        if matches!(options.source, Source::Environment(_)) {
+        if matches!(request.source(), Some(Source::Environment(_))) {
             return Err(Failure::said(
                 Exit::Usage,
                 "a trial cannot reach the storage of another environment",
@@ -137,14 +138,14 @@ impl Trial {
             .and("save a dump from there with --fetch, and restore it here with --from-file"));
         }
         let is_pulled = |name: &str| options.pull.iter().any(|pulled| pulled == name);
-        if let Some(service) =
-            topology.services.iter().find(|service| is_pulled(&service.name) && service.build.is_none())
-        {
+        let pulled =
+            topology.services.iter().filter(|service| is_pulled(&service.name) && service.build().is_none());
+        if let Some(image) = pulled.filter_map(|service| service.image()).next() {
             return Err(Failure::said(
                 Exit::Usage,
                 "the nodes of a trial get their images from your Docker, and not from a registry",
             )
-            .and(format!("run `docker pull {}`, and deploy without --pull", service.image)));
+            .and(format!("run `docker pull {image}`, and deploy without --pull")));
         }
         let random_secrets = secrets::complete(self, topology, values, options.dry_run)?;
         secrets::check_master_key(topology, &options.folder, &random_secrets)?;
@@ -233,7 +234,7 @@ impl Trial {
 
     /// Downloads the packages of the host processes and the mesh, so that the installer finds them without a network.
     fn fetch_packages(&self, topology: &Topology, image: &str) -> Result<(), Failure> {
-        let processes = topology.services.iter().filter_map(|service| service.process.as_ref());
+        let processes = topology.services.iter().filter_map(|service| service.process());
         let of_mesh = topology.wireguard.iter().flat_map(|_| ["wireguard-tools", "wireguard-go"]);
         let names = processes.flat_map(|process| &process.packages).map(String::as_str).chain(of_mesh);
         let names: Vec<&str> =

@@ -66,16 +66,16 @@ fn write_context() -> std::io::Result<tempfile::TempDir> {
 /// Returns the images of a node's containers and jobs, apart from those that `deploy` builds and sends itself.
 pub(super) fn needed_on(topology: &Topology, node: NodeId) -> BTreeSet<&str> {
     let is_built = |image: &str| {
-        topology.services.iter().any(|service| service.image == image && service.build.is_some())
+        topology.services.iter().any(|service| service.image() == Some(image) && service.build().is_some())
     };
     let instances = topology.instances_on(node).iter();
-    let images = instances.map(|instance| topology[topology[*instance].service].image.as_str());
-    images.filter(|image| !image.is_empty() && !is_built(image)).collect()
+    let images = instances.filter_map(|instance| topology[topology[*instance].service].image());
+    images.filter(|image| !is_built(image)).collect()
 }
 
 /// Returns the id of an image in the user's Docker, which first pulls one that is missing or has another platform.
 pub(super) fn fetch(topology: &Topology, image: &str) -> Result<String, Failure> {
-    let mut users = topology.services.iter().filter(|service| service.image == image);
+    let mut users = topology.services.iter().filter(|service| service.image() == Some(image));
     let platform = users.find_map(|service| service.options.platform.as_deref());
     if let Some(id) = id_of(image)
         && platform.is_none_or(|platform| has_platform(image, platform))

@@ -138,9 +138,7 @@ fn up(UpArgs { input, secrets, base, templates, sources }: UpArgs) -> Result<Exi
     trial.start(base.as_deref())?;
 
     trial.owe_directions(false)?;
-    // The nodes lack the volumes of the projects in `takes-over`, which are on the real servers.
-    let start_empty = |options: &mut crate::deploy::Options| options.accept.push("take-over-data".to_owned());
-    let result = deploy::operate(CommonArgs::for_trial(input, sources, templates), secrets, start_empty);
+    let result = deploy::run(&deploy::Args::plain(CommonArgs::for_trial(input, sources, templates), secrets));
     if !matches!(result, Ok(Exit::Done)) {
         // The failure matters more than this note.
         let _ = trial.owe_directions(true);

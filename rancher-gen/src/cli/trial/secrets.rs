@@ -6,6 +6,7 @@ use std::path::Path;
 
 use crate::deploy::Secrets;
 use crate::exit::Exit;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::Backups;
 
@@ -72,7 +73,7 @@ pub(super) fn complete(
 /// Fails if Rails would get a random key for its encrypted credentials.
 pub(super) fn check_master_key(topology: &Topology, folder: &Path, random: &[String]) -> Result<(), Failure> {
     const FILES: [&str; 2] = ["config/credentials.yml.enc", "config/credentials/production.yml.enc"];
-    let mut builds = topology.services.iter().flat_map(|service| &service.build);
+    let mut builds = topology.services.iter().flat_map(|service| service.build());
     if random.iter().any(|name| name == "RAILS_MASTER_KEY")
         && builds.any(|build| FILES.iter().any(|file| folder.join(&build.context).join(file).exists()))
     {
@@ -140,5 +141,5 @@ fn known_forms(topology: &Topology) -> BTreeMap<String, Form> {
 
 fn alternative_names(names: &BTreeSet<String>) -> String {
     let kind = |name: &str| if name.parse::<IpAddr>().is_ok() { "IP" } else { "DNS" };
-    names.iter().map(|name| format!("{}:{name}", kind(name))).collect::<Vec<_>>().join(",")
+    names.iter().map(|name| format!("{}:{name}", kind(name))).join(",")
 }

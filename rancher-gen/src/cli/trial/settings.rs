@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Endpoint, NodeId};
 
@@ -80,7 +81,7 @@ fn internet(topology: &Topology, clients: &Clients<'_>) -> String {
     for (name, words) in
         [("ADDRESSES", addresses), ("NAMES", names), ("TLS_PORTS", tls_ports), ("PLAIN_PORTS", plain_ports)]
     {
-        text += &variable(name, &words.into_iter().collect::<Vec<_>>().join(" "));
+        text += &variable(name, &words.into_iter().join(" "));
     }
     text + &array("SITES", records(topology)) + &array("ROUTES", browser_routes(topology, clients))
 }

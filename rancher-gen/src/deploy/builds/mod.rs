@@ -192,12 +192,14 @@ impl Builds {
 pub(super) fn running(topology: &Topology, survey: &Survey) -> Vec<Build> {
     let mut image_of_service = BTreeMap::new();
     for service in &topology.services {
-        image_of_service.insert(service.name.as_str(), service.image.as_str());
+        image_of_service.extend(service.image().map(|image| (service.name.as_str(), image)));
     }
     let mut ids_by_image: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
-    for state in survey.machines.iter().map(|machine| &machine.state) {
+    for machine in &survey.machines {
+        let state = &machine.state;
         for running in &state.running_builds {
-            let image_in_file = image_of_service.get(topology.service_name_of(&running.container)).copied();
+            let image_in_file =
+                image_of_service.get(topology.service_name_of(machine.node, &running.container)).copied();
             if let Some(image) = state.image_of(&running.container).or(image_in_file) {
                 ids_by_image.entry((image, &state.architecture)).or_default().insert(&running.build);
             }

@@ -41,10 +41,10 @@ impl<'a> ImageUsers<'a> {
                 let service = &topology[topology[*instance].service];
                 let name = topology.container_name(*instance).to_string();
                 let is_wanted = service.is_job() || machine.pending.wanted.contains(&name);
-                if !service.is_container() || !is_wanted {
+                if !is_wanted {
                     continue;
                 }
-                let image = service.image.as_str();
+                let Some(image) = service.image() else { continue };
                 let architecture = machine.state.architecture.as_str();
                 let empty_group = Self { image, architecture, service, users: Vec::new(), survey };
                 let group = groups.entry((image, architecture)).or_insert(empty_group);
@@ -92,7 +92,7 @@ impl<'a> ImageUsers<'a> {
 
     /// True if a node that lacks a build can get it: from a registry, from this machine, or from another node.
     pub(super) fn can_be_supplied_with(&self, build: &Build) -> bool {
-        let is_built_here = self.service.build.is_some() && self.id_among(&self.survey.fetched).is_some();
+        let is_built_here = self.service.build().is_some() && self.id_among(&self.survey.fetched).is_some();
         let is_sent_by_node = self.service.is_sent_directly() && self.survey.holder_of(&build.id).is_some();
         build.digest.is_some() || is_built_here || is_sent_by_node
     }
@@ -131,7 +131,7 @@ impl<'a> ImageUsers<'a> {
     pub(super) fn build(&self, id: &str, digests: &Digests<'_>) -> Build {
         // A build that a deployment has made from source stays as it was recorded, because the store of
         // containerd also reports a digest for an image that no registry has.
-        if self.service.build.is_some() {
+        if self.service.build().is_some() {
             for build in self.survey.fetched.iter().chain(self.survey.history.all_builds()) {
                 if build.is_of(self.image, self.architecture) && build.id == id {
                     return build.clone();

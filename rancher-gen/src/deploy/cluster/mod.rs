@@ -14,7 +14,7 @@ use super::locks::holder;
 use super::progress::Progress;
 use super::refusal::{Consent, Refusal};
 use super::report::{End, Event, Listener, Plan, Report};
-use super::request::{Maintenance, Options, Request, Source};
+use super::request::{Maintenance, Operation, Options, Request, Restore, Source};
 use super::rollback::Earlier;
 use super::secrets::Secrets;
 use super::simulation::SimulatedNodes;
@@ -80,16 +80,56 @@ impl<'t> Cluster<'t> {
         options: &Options,
         confirm: impl Fn(&Plan) -> Result<bool, Error>,
     ) -> Result<Report, Error> {
-        options.check(&version.topology)?;
+        self.install(version, secrets, &Request::deployment(options), options, &confirm)
+    }
+
+    /// Like [`Cluster::deploy`], and replaces the data of some services on the way.
+    ///
+    /// # Errors
+    /// As for [`Cluster::deploy`].
+    pub fn restore(
+        &self,
+        version: &Version,
+        secrets: &Secrets,
+        restore: Restore,
+        options: &Options,
+        confirm: impl Fn(&Plan) -> Result<bool, Error>,
+    ) -> Result<Report, Error> {
+        self.install(version, secrets, &Request::Restore(restore), options, &confirm)
+    }
+
+    /// Like [`Cluster::deploy`], with further work on Kubernetes.
+    ///
+    /// # Errors
+    /// As for [`Cluster::deploy`].
+    pub fn operate_kubernetes(
+        &self,
+        version: &Version,
+        secrets: &Secrets,
+        operation: Operation,
+        options: &Options,
+        confirm: impl Fn(&Plan) -> Result<bool, Error>,
+    ) -> Result<Report, Error> {
+        self.install(version, secrets, &Request::Kubernetes { operation }, options, &confirm)
+    }
+
+    pub(crate) fn install(
+        &self,
+        version: &Version,
+        secrets: &Secrets,
+        request: &Request,
+        options: &Options,
+        confirm: &Confirm<'_>,
+    ) -> Result<Report, Error> {
+        request.check(&version.topology, options)?;
         secrets.check_builds(&version.topology, &options.folder)?;
-        if let Source::File(path) = &options.source {
+        if let Some(Source::File(path)) = request.source() {
             std::fs::File::open(path).map_err(|error| Error::io(path.display(), &error))?;
         }
         self.check_applied(version, options)?;
         let with_moved_jobs = version.without_nodes(&options.skip)?;
         let version = with_moved_jobs.as_ref().unwrap_or(version);
-        let (mut report, outcome) =
-            self.run(version, secrets, &Request::from_options(options), options, &confirm)?;
+        let (mut report, outcome) = self.run(version, secrets, request, options, confirm)?;
 
         // If only the certificates or the bucket have failed, the version is healthy, and stays.
         let has_failed = report.result == End::Failed && !report.lacks_certificates && !report.lacks_record;
@@ -139,8 +179,8 @@ impl<'t> Cluster<'t> {
         confirm: &Confirm<'_>,
     ) -> Result<Report, Error> {
         let options = Earlier::options(options);
-        options.check(&earlier.version.topology)?;
         let mut request = earlier.request();
+        request.check(&earlier.version.topology, &options)?;
         // A rollback is urgent, so it does not wait for Terraform.
         if self.check_applied(&earlier.version, &Options::default()).is_err()
             && let Request::Rollback(rollback) = &mut request
@@ -161,9 +201,9 @@ impl<'t> Cluster<'t> {
         options: &Options,
         confirm: impl Fn(&Plan) -> Result<bool, Error>,
     ) -> Result<Report, Error> {
-        options.check(&version.topology)?;
-        work.check(&version.topology)?;
         let request = Request::from_maintenance(work);
+        request.check(&version.topology, options)?;
+        work.check(&version.topology)?;
         let (report, _) = self.run(version, &Secrets::default(), &request, options, &confirm)?;
 
         let is_undeployed =

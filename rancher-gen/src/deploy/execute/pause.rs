@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rancher_topology::Topology;
+use rancher_topology::topology::NodeId;
 
 use crate::deploy::step::{Effect, ServiceChange};
 use crate::remote::locked;
@@ -21,12 +22,12 @@ impl<'a> Pauses<'a> {
     }
 
     /// Returns the time that has to pass before these changes.
-    pub(super) fn before(&self, changes: &[ServiceChange]) -> Duration {
+    pub(super) fn before(&self, node: Option<NodeId>, changes: &[ServiceChange]) -> Duration {
         let started = locked(&self.started);
         let mut longest = Duration::ZERO;
         for change in changes {
             if change.effect.stops()
-                && let Some((service, delay)) = self.delay_of(change)
+                && let Some((service, delay)) = self.delay_of(node, change)
                 && let Some(start) = started.get(service)
             {
                 longest = longest.max(delay.saturating_sub(start.elapsed()));
@@ -36,11 +37,11 @@ impl<'a> Pauses<'a> {
     }
 
     /// Records that these changes are complete, and the services healthy.
-    pub(super) fn after(&self, changes: &[ServiceChange]) {
+    pub(super) fn after(&self, node: Option<NodeId>, changes: &[ServiceChange]) {
         let mut started = locked(&self.started);
         for change in changes {
             if !matches!(change.effect, Effect::Remove | Effect::Reload)
-                && let Some((service, _)) = self.delay_of(change)
+                && let Some((service, _)) = self.delay_of(node, change)
             {
                 started.insert(service, Instant::now());
             }
@@ -48,8 +49,8 @@ impl<'a> Pauses<'a> {
     }
 
     /// Returns the service of a change with its delay, if it has one.
-    fn delay_of(&self, change: &ServiceChange) -> Option<(&'a str, Duration)> {
-        let service = &self.topology[self.topology.service_of_container(&change.name)?];
+    fn delay_of(&self, node: Option<NodeId>, change: &ServiceChange) -> Option<(&'a str, Duration)> {
+        let service = &self.topology[self.topology.service_of_container(node, &change.name)?];
         Some((&service.name, Duration::from_millis(service.update_delay?.milliseconds)))
     }
 }
@@ -66,11 +67,11 @@ services: {web: {image: w:1, placement: n, update-delay: 10h}, mail: {image: m:1
     .unwrap();
     let change = |name: &str, effect| [ServiceChange::new(name, effect)];
     let pauses = Pauses::new(&topology);
-    pauses.after(&change("web", Effect::Remove));
-    pauses.after(&change("mail", Effect::Replace));
-    assert!(pauses.before(&change("web", Effect::Replace)).is_zero());
-    pauses.after(&change("web_1", Effect::Start));
-    assert_eq!(pauses.before(&change("web", Effect::Remove)).as_secs() / 3_600, 9);
-    assert!(pauses.before(&change("web", Effect::Start)).is_zero());
-    assert!(pauses.before(&change("mail", Effect::Replace)).is_zero());
+    pauses.after(None, &change("web", Effect::Remove));
+    pauses.after(None, &change("mail", Effect::Replace));
+    assert!(pauses.before(None, &change("web", Effect::Replace)).is_zero());
+    pauses.after(None, &change("web_1", Effect::Start));
+    assert_eq!(pauses.before(None, &change("web", Effect::Remove)).as_secs() / 3_600, 9);
+    assert!(pauses.before(None, &change("web", Effect::Start)).is_zero());
+    assert!(pauses.before(None, &change("mail", Effect::Replace)).is_zero());
 }

@@ -125,8 +125,8 @@ impl<'a> Records<'a> {
         let brings_secrets = members
             .any(|(_, machine)| !machine.state.installed || !machine.pending.changed_secrets.is_empty());
         self.history.last_options = self.options.words_to_repeat(brings_secrets);
-        self.history.last_dump = match &self.options.source {
-            Source::File(path) => Some(path.display().to_string()),
+        self.history.last_dump = match self.request.source() {
+            Some(Source::File(path)) => Some(path.display().to_string()),
             _ => None,
         };
         self.history.last_choices.clone_from(&schedule.choices);
@@ -390,5 +390,5 @@ fn pin_entry(build: &Build) -> RecordEntry {
 }
 
 fn images_of(topology: &Topology) -> impl Iterator<Item = String> {
-    topology.services.iter().filter(|service| service.is_container()).map(|service| service.image.clone())
+    topology.services.iter().filter_map(|service| service.image()).map(str::to_owned)
 }

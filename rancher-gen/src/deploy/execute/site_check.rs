@@ -9,7 +9,7 @@ use rancher_topology::topology::NodeId;
 use crate::deploy::plan::Schedule;
 use crate::deploy::refusal::Refusal;
 use crate::deploy::request::Request;
-use crate::deploy::step::{Errors, StepContext, StepEffect};
+use crate::deploy::step::{Errors, StepContext};
 use crate::deploy::visits::{self, Site, SiteStatus};
 use crate::remote::protocol::reports::{CheckHealth, HealthReport};
 use crate::remote::{locked, on_all};
@@ -32,9 +32,12 @@ impl<'a> SiteCheck<'a> {
         if context.survey.history.is_unfinished {
             return Self { context, broken_before: BTreeSet::new(), first_failures: Mutex::default() };
         }
-        let changes = schedule.effects().flat_map(StepEffect::services);
-        let changed: BTreeSet<&str> =
-            changes.map(|change| context.topology.service_name_of(&change.name)).collect();
+        let mut changed = BTreeSet::new();
+        for effect in schedule.effects() {
+            for change in effect.services() {
+                changed.insert(context.topology.service_name_of(effect.node(), &change.name));
+            }
+        }
         let installed = context.survey.members().filter(|(_, machine)| machine.state.installed);
         let nodes: Vec<NodeId> = installed.map(|(node, _)| node).collect();
         let answers = on_all(&nodes, |node| {

@@ -173,7 +173,7 @@ impl<'a> Execution<'a> {
             self.pause_before(step);
             step.run(self.context, number)?;
             for effect in step.effects() {
-                self.pauses.after(effect.services());
+                self.pauses.after(effect.node(), effect.services());
             }
             after_step(step)?;
         }
@@ -182,7 +182,8 @@ impl<'a> Execution<'a> {
 
     /// Waits for the `update-delay` of the services that a step stops.
     fn pause_before(&self, step: &dyn Step) {
-        let pauses = step.effects().into_iter().map(|effect| self.pauses.before(effect.services()));
+        let pauses =
+            step.effects().into_iter().map(|effect| self.pauses.before(effect.node(), effect.services()));
         let pause = pauses.max().unwrap_or_default();
         if !pause.is_zero() {
             let seconds = pause.as_secs_f64();
@@ -206,8 +207,10 @@ impl<'a> Execution<'a> {
         let changes: Vec<_> = step.effects().into_iter().filter_map(StepEffect::installation).collect();
         self.write(&records.filled(|(address, service, _)| {
             changes.iter().any(|change| {
-                let is_held =
-                    change.held.iter().any(|name| self.context.topology.service_name_of(name) == service);
+                let is_held = change
+                    .held
+                    .iter()
+                    .any(|name| self.context.topology.service_name_of(Some(change.node), name) == service);
                 self.context.host(change.node).address == *address && !is_held
             })
         }))

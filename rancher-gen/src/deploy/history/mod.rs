@@ -153,7 +153,9 @@ impl Deployment {
             is_in_maintenance: listeners
                 .flat_map(|listener| &listener.rules)
                 .any(|rule| rule.settings.is_in_maintenance),
-            images: containers.map(|service| (service.name.to_string(), service.image.clone())).collect(),
+            images: containers
+                .filter_map(|service| Some((service.name.to_string(), service.image()?.to_owned())))
+                .collect(),
             ..Self::default()
         }
     }

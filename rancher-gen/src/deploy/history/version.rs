@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 
-use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
+use rancher_topology::rollout::with_jobs_on_spare_nodes;
 use rancher_topology::scalar::Days;
 use rancher_topology::topology::{ConfigFile, NodeId, Sources};
 use rancher_topology::validate::validate_in;
@@ -133,12 +133,9 @@ impl Version {
         let source = || Source { name: "the earlier version".to_owned(), text: record.topology.clone() };
         let mut topology = environment::load_earlier(&record.topology, chosen)
             .map_err(|errors| Error::Topology(source(), errors))?;
-        // The nodes keep their environment, also if the version is older than the section `environments`.
-        topology.environment = chosen.and_then(|name| name.parse().ok());
-        if let (Some(backups), Some(days)) = (&mut topology.backups, least_keep)
-            && days.count() > backups.keep.count()
-        {
-            backups.keep.value = days;
+        topology.set_environment(chosen.and_then(|name| name.parse().ok()));
+        if let Some(days) = least_keep {
+            topology.keep_backups_at_least(days);
         }
         let errors = topology.read_sources(|path| record.source_file(path, records, &read));
         if !errors.is_empty() {

@@ -7,6 +7,7 @@ mod analysis;
 mod commands;
 mod phases;
 mod schedule;
+mod stages;
 
 use rancher_topology::Topology;
 

@@ -5,6 +5,8 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use itertools::Itertools as _;
+
 use super::table::{Acceptance, Refusal};
 use crate::template::Templates;
 
@@ -39,7 +41,7 @@ fn of_installer(forced: bool) -> Vec<(&'static str, &'static str)> {
 
 #[test]
 fn the_installer_has_the_ids_of_the_table() {
-    let ids = |forced| of_installer(forced).iter().map(|(id, _)| *id).collect::<Vec<_>>().join(" ");
+    let ids = |forced| of_installer(forced).iter().map(|(id, _)| *id).join(" ");
     let lists = format!("FORCED_IDS='{}'\nREFUSAL_IDS=\"$FORCED_IDS {}\"\n", ids(true), ids(false));
     check_lines("templates/node/base/refusals.sh", "# --force stands for", "REFUSED=", &lists);
 

@@ -365,8 +365,7 @@ impl Refusal {
     }
 
     /// Returns the risk that its id in [`Options::accept`](crate::deploy::Options::accept) takes, if it can stand there.
-    #[must_use]
-    pub const fn accepted_risk(self) -> Option<&'static str> {
+    pub(crate) const fn accepted_risk(self) -> Option<&'static str> {
         match self.acceptance() {
             Acceptance::Planner(risk) | Acceptance::Node(risk) | Acceptance::NodeOrForce(risk) => Some(risk),
             Acceptance::Nothing | Acceptance::Option(_) | Acceptance::ByHand(_) => None,

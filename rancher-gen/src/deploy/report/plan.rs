@@ -70,8 +70,7 @@ impl Plan {
     }
 
     /// False if the nodes run the version already. The tasks are then only builds, or orders of certificates.
-    #[must_use]
-    pub const fn changes_nodes(&self) -> bool {
+    pub(crate) const fn changes_nodes(&self) -> bool {
         self.changes_nodes
     }
 

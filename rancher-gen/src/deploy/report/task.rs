@@ -1,6 +1,6 @@
 //! The steps as people and programs read them.
 
-use rancher_topology::rollout::planning::ServiceChange;
+use rancher_topology::rollout::ServiceChange;
 use schemars::JsonSchema;
 use serde::Serialize;
 

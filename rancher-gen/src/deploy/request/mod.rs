@@ -1,8 +1,10 @@
 //! The thing that the user wants from the cluster, and the risks that the user accepts for it.
 
+mod kubernetes;
 mod maintenance;
 mod options;
 mod point_in_time;
+mod restore;
 mod source;
 
 use std::collections::BTreeSet;
@@ -13,28 +15,26 @@ use serde::{Deserialize, Serialize};
 
 use super::refusal::{Consent, Refusal};
 use super::stored_secrets::restored_by_rollback;
+use crate::error::Error;
+use crate::exit::Exit;
+pub use kubernetes::Operation;
 pub(super) use maintenance::database;
 pub use maintenance::{DatabaseCopy, Maintenance, Promotion, Reboot};
-pub use options::{Operation, Options};
+pub use options::Options;
 pub use point_in_time::PointInTime;
+pub use restore::Restore;
 pub use source::Source;
 
 /// A command. Each one has its list of phases in `plan/commands/`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Request {
+pub(crate) enum Request {
     Deploy,
     Rollback(Rollback),
     Restore(Restore),
-    /// Only a program can ask for a restore of services in the same run.
-    Kubernetes {
-        operation: Operation,
-        restore: Restore,
-    },
+    Kubernetes { operation: Operation },
     Reboot(Reboot),
-    Restart {
-        service: String,
-    },
+    Restart { service: String },
     Uninstall,
     Promote(Promotion),
     StartCopy(DatabaseCopy),
@@ -42,7 +42,7 @@ pub(super) enum Request {
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) struct Rollback {
+pub(crate) struct Rollback {
     /// The serial of the history in which the version was chosen.
     pub(super) serial: u64,
     /// The id of the cluster. Nodes of the earlier version can belong to another one by now.
@@ -53,40 +53,32 @@ pub(super) struct Rollback {
     pub(super) notes: Vec<String>,
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(super) struct Restore {
-    pub(super) services: Vec<String>,
-    /// The ids of the backups that the user has chosen. The other services get their newest one.
-    pub(super) backups: Vec<String>,
-    #[serde(default)]
-    pub(super) source: Source,
-}
-
-impl Restore {
-    /// Returns the source for one of the services. Beside the end of a database's archive, the others get their newest backups.
-    pub(super) fn source_for(&self, backup: &Backup) -> &Source {
-        match self.source {
-            Source::Time(_) if backup.archive.is_none() => &Source::Backups,
-            _ => &self.source,
-        }
-    }
-}
-
 impl Request {
-    /// Returns the request of [`Cluster::deploy`](super::Cluster::deploy), which the released API has in its options.
-    pub(super) fn from_options(options: &Options) -> Self {
-        let restore = Restore {
-            services: options.restore.clone(),
-            backups: options.backups.clone(),
-            source: options.source.clone(),
-        };
-        match &options.operation {
-            Some(operation) => Self::Kubernetes { operation: operation.clone(), restore },
-            // An id without a service has to be refused, and not ignored.
-            None if restore.services.is_empty() && restore.backups.is_empty() => Self::Deploy,
-            None => Self::Restore(restore),
+    /// Returns the request of [`Cluster::deploy`](super::Cluster::deploy). An upgrade restores the dump that it has taken.
+    pub(crate) fn deployment(options: &Options) -> Self {
+        if options.upgrade.is_empty() {
+            return Self::Deploy;
         }
+        Self::Restore(Restore { source: Source::LastDump, ..Restore::new(&options.upgrade) })
+    }
+
+    /// Checks that the request and its options fit a topology.
+    pub(crate) fn check(&self, topology: &Topology, options: &Options) -> Result<(), Error> {
+        options.check(topology)?;
+        match self {
+            Self::Restore(restore) => restore.check(topology, options)?,
+            Self::Kubernetes { operation } => operation.check(topology)?,
+            _ => {}
+        }
+        if topology.nodes.iter().all(|node| options.skips(&node.name) || self.removes_node(&node.name)) {
+            let problem = if options.skip.is_empty() {
+                "there is no node to deploy to"
+            } else {
+                "--skip leaves no node"
+            };
+            return Err(Error::said(Exit::Usage, problem));
+        }
+        Ok(())
     }
 
     pub(super) fn from_maintenance(maintenance: &Maintenance) -> Self {
@@ -126,22 +118,23 @@ impl Request {
         self.rollback().is_some()
     }
 
-    pub(super) const fn restore(&self) -> Option<&Restore> {
-        match self {
-            Self::Restore(restore) | Self::Kubernetes { restore, .. } => Some(restore),
-            _ => None,
-        }
+    pub(crate) const fn restore(&self) -> Option<&Restore> {
+        if let Self::Restore(restore) = self { Some(restore) } else { None }
+    }
+
+    /// Returns the source of the restored data.
+    pub(crate) fn source(&self) -> Option<&Source> {
+        Some(&self.restore()?.source)
     }
 
     /// True if the request replaces the data of a service, and takes it from this source.
     pub(super) fn restores_from(&self, source: &Source) -> bool {
-        self.restore().is_some_and(|restore| !restore.services.is_empty() && restore.source == *source)
+        self.source() == Some(source)
     }
 
     /// True if the data comes from the cluster's own storage, as after the loss of machines.
     pub(super) fn restores_own_backups(&self) -> bool {
-        let is_own = |restore: &Restore| matches!(restore.source, Source::Backups | Source::Time(_));
-        !self.restored_services().is_empty() && self.restore().is_some_and(is_own)
+        matches!(self.source(), Some(Source::Backups | Source::Time(_)))
     }
 
     /// True if services get older data, so that the newest file can be the cause of the damage.
@@ -178,7 +171,7 @@ impl Request {
     }
 
     pub(super) const fn kubernetes_operation(&self) -> Option<&Operation> {
-        if let Self::Kubernetes { operation, .. } = self { Some(operation) } else { None }
+        if let Self::Kubernetes { operation } = self { Some(operation) } else { None }
     }
 
     /// Returns the snapshot of etcd that Kubernetes goes back to.

@@ -7,11 +7,10 @@ use rancher_topology::Topology;
 use rancher_topology::topology::Service;
 use serde::{Deserialize, Serialize};
 
-use super::Source;
 use crate::deploy::refusal::{Consent, Refusal};
 use crate::error::Error;
 use crate::exit::Exit;
-use crate::find::{kubernetes, node, service, with_etcd};
+use crate::find::{node, service};
 
 /// The options of a deployment. The default accepts no [`Obstacle`](crate::deploy::Obstacle).
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -23,12 +22,8 @@ pub struct Options {
     pub moves: Vec<String>,
     /// The services that may start without their data.
     pub leave: Vec<String>,
-    /// The services whose data is replaced with a backup.
-    pub restore: Vec<String>,
-    /// The ids of those backups. Default: the newest ones.
-    pub backups: Vec<String>,
-    /// The source of the data for those services.
-    pub source: Source,
+    /// The databases that get another major version, and whose data is loaded from a dump for that.
+    pub upgrade: Vec<String>,
     /// True to take the locks from another deployment, which then changes nothing more.
     pub take_lock: bool,
     /// The services that may lose their last instance or their quorum.
@@ -57,8 +52,7 @@ pub struct Options {
     pub repository: Option<PathBuf>,
     /// The folder of the topology file, in which the paths of `build` start. Default: the current folder.
     pub folder: PathBuf,
-    /// Further work on a cluster of Kubernetes.
-    pub operation: Option<Operation>,
+
     /// A file for the answers of the nodes, from which [`replay`](crate::deploy::replay) makes the plan again.
     pub save_survey: Option<PathBuf>,
     /// `--force`.
@@ -66,19 +60,6 @@ pub struct Options {
     /// The values of `--secrets`, for the advice after an interruption.
     #[serde(skip)]
     pub(crate) secrets_files: Vec<PathBuf>,
-}
-
-/// A task that a deployment does on Kubernetes, in addition to the changes of the file.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Operation {
-    /// Restores the snapshot with this name.
-    Restore(String),
-    /// Restarts each node with new certificates.
-    RotateCertificates,
-    /// Removes this node, although the file still has it.
-    Remove(String),
 }
 
 impl Options {
@@ -91,10 +72,7 @@ impl Options {
             Consent::Skip(names) => self.skip.extend(names),
             Consent::Adopt(names) => self.adopt.extend(names),
             Consent::Accept(ids) => self.accept.extend(ids),
-            Consent::Upgrade(name) => {
-                self.restore.push(name);
-                self.source = Source::LastDump;
-            }
+            Consent::Upgrade(name) => self.upgrade.push(name),
             Consent::TakeLock => self.take_lock = true,
             Consent::Retire(addresses) => self.retire.extend(addresses),
         }
@@ -128,45 +106,20 @@ impl Options {
     }
 
     /// Checks that the options name services and nodes of a topology.
-    pub(crate) fn check(&self, topology: &Topology) -> Result<(), Error> {
+    pub(super) fn check(&self, topology: &Topology) -> Result<(), Error> {
         for name in self.moves.iter().chain(&self.leave).chain(&self.pull) {
             service(topology, name)?;
         }
         self.check_only_build(topology)?;
-        for name in &self.restore {
-            self.check_restore(topology, name)?;
-        }
-        let has_time = matches!(self.source, Source::Time(_));
-        let has_archive = |name: &String| service(topology, name).is_ok_and(|id| topology.has_archive(id));
-        if has_time && !self.restore.iter().any(has_archive) {
-            return Err(Error::said(Exit::Usage, "--at needs a database with `archive` under `backup`")
-                .and("leave it out to restore the newest backup"));
-        }
-        if !self.source.has_list() && !has_time && !self.backups.is_empty() {
-            return Err(Error::said(Exit::Usage, "--backup has no effect with this source of the data"));
-        }
-        if matches!(self.source, Source::File(_)) && self.restore.len() != 1 {
-            return Err(Error::said(Exit::Usage, "a file has the data of one service"));
-        }
         for name in self.skip.iter().chain(&self.adopt) {
             node(name, topology)?;
-        }
-        if let Some(operation) = &self.operation {
-            operation.check(topology)?;
-        }
-        let is_removed =
-            |name: &str| matches!(&self.operation, Some(Operation::Remove(node)) if node == name);
-        if topology.nodes.iter().all(|node| self.skips(&node.name) || is_removed(&node.name)) {
-            let problem =
-                if self.skip.is_empty() { "there is no node to deploy to" } else { "--skip leaves no node" };
-            return Err(Error::said(Exit::Usage, problem));
         }
         Ok(())
     }
 
     fn check_only_build(&self, topology: &Topology) -> Result<(), Error> {
         for name in &self.only_build {
-            if topology[service(topology, name)?].build.is_none() {
+            if topology[service(topology, name)?].build().is_none() {
                 return Err(Error::said(
                     Exit::Usage,
                     format!("--only-build names {name}, which has no `build`"),
@@ -188,23 +141,11 @@ impl Options {
 
     /// True if `only_build` leaves out the source of a service. A migration shares its `build` with its application, so both go together.
     pub(in crate::deploy) fn keeps_build_of(&self, topology: &Topology, service: &Service) -> bool {
-        if self.only_build.is_empty() || service.build.is_none() {
+        if self.only_build.is_empty() || service.build().is_none() {
             return false;
         }
-        let mut users = topology.services.iter().filter(|user| user.build == service.build);
+        let mut users = topology.services.iter().filter(|user| user.build() == service.build());
         !users.any(|user| self.only_build.iter().any(|name| name == user.name.as_str()))
-    }
-
-    fn check_restore(&self, topology: &Topology, name: &str) -> Result<(), Error> {
-        let id = service(topology, name)?;
-        let Some(backup) = topology.backup_of(id) else {
-            return Err(Error::said(Exit::Usage, format!("{name} has no `backup` in this file")));
-        };
-        self.source.check(topology, backup)?;
-        if topology[id].placement.iter().all(|node| self.skips(&topology[*node].name)) {
-            return Err(Error::said(Exit::Usage, format!("--skip leaves no node of {name}")));
-        }
-        Ok(())
     }
 
     pub(in crate::deploy) fn skips(&self, node: &str) -> bool {
@@ -213,18 +154,5 @@ impl Options {
 
     pub(in crate::deploy) fn accepts(&self, refusal: Refusal) -> bool {
         self.accept.iter().any(|id| id == refusal.id())
-    }
-}
-
-impl Operation {
-    fn check(&self, topology: &Topology) -> Result<(), Error> {
-        kubernetes(topology)?;
-        match self {
-            Self::Restore(_) => with_etcd(topology),
-            Self::Remove(name) if topology.kubernetes_on(node(name, topology)?).is_none() => {
-                Err(Error::said(Exit::Usage, format!("{name} is no node of Kubernetes")))
-            }
-            _ => Ok(()),
-        }
     }
 }

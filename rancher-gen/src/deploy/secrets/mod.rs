@@ -97,7 +97,7 @@ impl Secrets {
     /// Fails if a build could copy an unencrypted file into its image. The contexts start in `folder`.
     pub(crate) fn check_builds(&self, topology: &Topology, folder: &Path) -> Result<(), Error> {
         for service in &topology.services {
-            let Some(spec) = &service.build else { continue };
+            let Some(spec) = service.build() else { continue };
             let found =
                 self.plain_files.iter().find_map(|file| super::build_context::exposed(spec, folder, file));
             let Some((file, list)) = found else { continue };
@@ -185,7 +185,7 @@ fn used_by_nodes(topology: &Topology) -> BTreeSet<String> {
 }
 
 fn used_by_builds(topology: &Topology) -> BTreeSet<String> {
-    let builds = topology.services.iter().filter_map(|service| service.build.as_ref());
+    let builds = topology.services.iter().filter_map(|service| service.build());
     builds.flat_map(|build| build.secrets.values()).map(ToString::to_string).collect()
 }
 

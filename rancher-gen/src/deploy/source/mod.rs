@@ -28,7 +28,14 @@ use super::survey::{BuiltImage, Survey};
 use crate::answers::failure::words::listed;
 
 /// The users of one build: services by their names and the architectures of their nodes.
-type Users<'a> = BTreeMap<(&'a str, &'a str), &'a Service>;
+type Users<'a> = BTreeMap<(&'a str, &'a str), User<'a>>;
+
+/// A service that is built from source, with its name for the image.
+#[derive(Clone, Copy)]
+struct User<'a> {
+    service: &'a Service,
+    image: &'a str,
+}
 
 pub(super) struct Builder<'a> {
     pub(super) topology: &'a Topology,
@@ -83,7 +90,7 @@ impl Builder<'_> {
         let mut services: Vec<String> = users.keys().map(|(name, _)| (*name).to_owned()).collect();
         services.dedup();
         let names = listed(&services);
-        if users.values().any(|service| self.options.keeps_build_of(self.topology, service)) {
+        if users.values().any(|user| self.options.keeps_build_of(self.topology, user.service)) {
             let Some(builds) = running(self.topology, users, survey) else {
                 return Err(format!(
                     "--only-build leaves out {names}, but the nodes do not run one deployed image of that source for {platform}.\n\
@@ -122,12 +129,12 @@ impl Builder<'_> {
             commit = commit.map(|commit| format!("{}{DIRTY}", commit.trim_end_matches(DIRTY)));
         }
         let digests = self.push(&image, users)?;
-        for ((_, architecture), service) in users {
+        for ((_, architecture), user) in users {
             provided.builds.push(Build {
-                image: service.image.clone(),
+                image: user.image.to_owned(),
                 architecture: (*architecture).to_owned(),
                 id: image.build.clone(),
-                digest: digests.get(split_image(&service.image).0).cloned(),
+                digest: digests.get(split_image(user.image).0).cloned(),
                 source: source.clone(),
                 commit: commit.clone(),
             });
@@ -152,9 +159,9 @@ impl Builder<'_> {
         if self.purpose() != Purpose::Release {
             return Ok(digests);
         }
-        for &service in users.values() {
-            let repository = split_image(&service.image).0;
-            if !service.is_sent_directly() && !digests.contains_key(repository) {
+        for user in users.values() {
+            let repository = split_image(user.image).0;
+            if !user.service.is_sent_directly() && !digests.contains_key(repository) {
                 let description = format!("pushing the image to {repository}");
                 let digest = self.with_progress(&description, |show| image.push(repository, show))?;
                 digests.insert(repository, digest);
@@ -206,11 +213,14 @@ fn sources<'a>(
         for service in
             topology.instances_on(node).iter().map(|instance| &topology[topology[*instance].service])
         {
-            let Some(spec) = &service.build else { continue };
-            let mut same = topology.services.iter().filter(|user| user.image == service.image);
+            let (Some(spec), Some(image)) = (service.build(), service.image()) else { continue };
+            let mut same = topology.services.iter().filter(|user| user.image() == service.image());
             let platform =
                 same.find_map(|user| user.options.platform.clone()).unwrap_or_else(|| platform(architecture));
-            sources.entry((spec, platform)).or_default().insert((&service.name, architecture), service);
+            sources
+                .entry((spec, platform))
+                .or_default()
+                .insert((&service.name, architecture), User { service, image });
         }
     }
     sources
@@ -241,7 +251,7 @@ fn running(topology: &Topology, users: &Users<'_>, survey: &Survey) -> Option<Ve
     for (_, machine) in survey.members() {
         for running in &machine.state.running_builds {
             if users.contains_key(&(
-                topology.service_name_of(&running.container),
+                topology.service_name_of(machine.node, &running.container),
                 machine.state.architecture.as_str(),
             )) {
                 ids.push(&running.build);
@@ -256,8 +266,8 @@ fn running(topology: &Topology, users: &Users<'_>, survey: &Survey) -> Option<Ve
 
 /// Returns the users' builds among the `recorded` ones, if all users can still get them.
 fn available(recorded: &[Build], users: &Users<'_>, survey: &Survey) -> Option<Vec<Build>> {
-    let of_user = |((_, architecture), service): (&(&str, &str), &&Service)| {
-        let build = recorded.iter().find(|build| build.is_of(&service.image, architecture))?;
+    let of_user = |((_, architecture), &User { service, image }): (&(&str, &str), &User<'_>)| {
+        let build = recorded.iter().find(|build| build.is_of(image, architecture))?;
         let is_in_registry = build.digest.is_some() && !service.is_sent_directly();
         if is_in_registry || survey.holder_of(&build.id).is_some() { Some(build.clone()) } else { None }
     };
@@ -267,15 +277,15 @@ fn available(recorded: &[Build], users: &Users<'_>, survey: &Survey) -> Option<V
 /// Returns the recorded builds of a source, if all its users can still get them. Without Docker's cache, as in CI,
 /// another build would have other layers, and replace the containers for nothing.
 fn known(source: &str, users: &Users<'_>, survey: &Survey, is_trial: bool) -> Option<Vec<Build>> {
-    let of_user = |((_, architecture), service): (&(&str, &str), &&Service)| {
+    let of_user = |((_, architecture), &User { service, image }): (&(&str, &str), &User<'_>)| {
         let mut recorded =
             survey.history.all_builds().filter(|build| build.source.as_deref() == Some(source));
         let build = if service.is_sent_directly() || is_trial {
             Build { digest: None, ..recorded.find(|build| survey.holder_of(&build.id).is_some())?.clone() }
         } else {
-            recorded.find(|build| build.image == service.image && build.digest.is_some())?.clone()
+            recorded.find(|build| build.image == image && build.digest.is_some())?.clone()
         };
-        Some(Build { image: service.image.clone(), architecture: (*architecture).to_owned(), ..build })
+        Some(Build { image: image.to_owned(), architecture: (*architecture).to_owned(), ..build })
     };
     users.iter().map(of_user).collect()
 }

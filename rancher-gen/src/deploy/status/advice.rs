@@ -59,7 +59,9 @@ pub(super) fn all(
         ranked.push((Rank::Deployment, unfinished::installation(history)));
     }
     for instance in status.services.iter().filter(|instance| instance.problem.is_some()) {
-        if let Some(service) = topology.service_of_container(&instance.name) {
+        if let Some(service) =
+            topology.service_of_container(topology.node_named(&instance.node), &instance.name)
+        {
             let words = [topology[service].name.as_str(), "--node", &instance.node];
             ranked.push((Rank::Look, Advice::run("To read its log", AdviceEffect::Looks, "logs", &words)));
         }

@@ -52,8 +52,10 @@ impl NodeReport<'_> {
         let job = state.jobs.iter().find(|job| job.name == name);
         let crashes = state.crashes.iter().find(|crashes| crashes.name == name);
         let certificate = state.certificates.iter().find(|certificate| certificate.name == name);
-        let backups =
-            state.backup_ages.iter().find(|backups| backups.service == self.topology.service_name_of(name));
+        let backups = state
+            .backup_ages
+            .iter()
+            .find(|backups| backups.service == self.topology.service_name_of(Some(self.node), name));
         let started = match state.containers.iter().find(|container| container.name == name) {
             Some(container) => Some(container.started.clone()),
             None => job.and_then(|job| job.started.clone()),
@@ -80,22 +82,25 @@ impl NodeReport<'_> {
     /// Returns the service of an instance, if the file places it on this node.
     fn service_in_file(&self, name: &str) -> Option<&Service> {
         let topology = self.topology;
-        let instances = topology.instances_on(self.node).iter();
-        let mut services = instances.map(|instance| &topology[topology[*instance].service]);
-        services.find(|service| service.name.as_str() == topology.service_name_of(name))
+        let service = topology.service_of_container(Some(self.node), name)?;
+        topology.instance_on(service, self.node)?;
+        Some(&topology[service])
     }
 
     /// Returns the id of an instance's build, if the file builds its image from source.
     fn build_from_source(&self, name: &str) -> Option<&str> {
-        let service = self.service_in_file(name).filter(|service| service.build.is_some())?;
-        self.state.build_of(name).or_else(|| self.state.tagged(&service.image))
+        let service = self.service_in_file(name).filter(|service| service.build().is_some())?;
+        self.state.build_of(name).or_else(|| self.state.tagged(service.image()?))
     }
 
     fn other_image_in_file(&self, name: &str) -> Option<String> {
         let running = self.state.image_of(name)?;
         let service = self.service_in_file(name)?;
         // The only host processes with a version are those of Kubernetes.
-        let wanted = if service.is_container() { service.image.clone() } else { release(self.topology)? };
+        let wanted = match service.image() {
+            Some(image) => image.to_owned(),
+            None => release(self.topology)?,
+        };
         if wanted == running { None } else { Some(wanted) }
     }
 
@@ -133,7 +138,7 @@ pub(super) fn expected_names(topology: &Topology, node: NodeId) -> Vec<String> {
     let mut names = Vec::new();
     for instance in topology.instances_on(node) {
         let service = &topology[topology[*instance].service];
-        let is_installed = service.process.as_ref().is_none_or(Process::is_installed);
+        let is_installed = service.process().is_none_or(Process::is_installed);
         if service.started_by == StartedBy::Person && is_installed {
             names.push(topology.container_name(*instance).to_string());
         }

@@ -47,7 +47,8 @@ impl Drain {
         // A stand-in keeps the clients. But without a second port, the other replicas are the safer way.
         let stops_serving = changes.iter().any(|change| {
             let has_own_port = change.alternating_port().is_some();
-            let is_served = change.starts_first && (has_own_port || !has_replicas(topology, &change.name));
+            let is_served =
+                change.starts_first && (has_own_port || !has_replicas(topology, node, &change.name));
             change.effect.stops() && !is_served
         });
         Self { stops_serving, ..Self::of_machine(topology, survey, &survey.of(node).host) }
@@ -127,8 +128,8 @@ fn leave_balancers(context: &StepContext<'_>, hosts: &[&Host]) -> Result<(), Err
     })
 }
 
-fn has_replicas(topology: &Topology, container: &str) -> bool {
-    topology.service_of_container(container).is_some_and(|id| topology[id].placement.len() > 1)
+fn has_replicas(topology: &Topology, node: NodeId, container: &str) -> bool {
+    topology.service_of_container(Some(node), container).is_some_and(|id| topology[id].placement.len() > 1)
 }
 
 fn is_target(topology: &Topology, survey: &Survey, host: &Host) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::answers::failure::words::listed;
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::product::member_scripts;
 use rancher_topology::topology::ServiceId;
 
 use super::{Errors, Step, StepContext, at_once};

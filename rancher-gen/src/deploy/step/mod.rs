@@ -33,7 +33,7 @@ pub(super) mod stop_clients;
 pub(super) mod uninstall;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning;
+use rancher_topology::rollout;
 use rancher_topology::topology::{NodeId, ServiceId};
 
 use self::move_data::DataMove;
@@ -43,10 +43,10 @@ use crate::remote::Host;
 use crate::remote::protocol::kubernetes::ServerStart;
 
 pub(super) use context::{StepContext, StepResults, at_once};
-pub(super) use planning::{Effect, ServiceChange};
+pub(super) use rollout::{Effect, ServiceChange};
 
 /// The changes of an installation on one node.
-pub(super) type Change = planning::Change<KubernetesPart>;
+pub(super) type Change = rollout::Change<KubernetesPart>;
 
 /// The part of Kubernetes in the change of a node.
 #[derive(Debug, Clone, Default)]
@@ -134,6 +134,15 @@ pub(super) enum StepEffect<'a> {
 impl<'a> StepEffect<'a> {
     pub(super) const fn installation(self) -> Option<&'a Change> {
         if let Self::Installs(change) = self { Some(change) } else { None }
+    }
+
+    /// Returns the node of its [`services`](Self::services), unless that leaves the topology.
+    pub(super) const fn node(self) -> Option<NodeId> {
+        match self {
+            Self::Installs(change) | Self::Reboots(change) => Some(change.node),
+            Self::Restarts { node, .. } | Self::RunsJob { node, .. } => Some(node),
+            Self::Uninstalls { .. } | Self::OpensFirewalls | Self::MovesData(_) | Self::EvictsPods => None,
+        }
     }
 
     /// Returns the containers and processes that it changes on its node.

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::Folder;
+use rancher_topology::change::Folder;
 use rancher_topology::topology::NodeId;
 
 use super::{Errors, StepContext, StepEffect};

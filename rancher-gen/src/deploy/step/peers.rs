@@ -49,7 +49,7 @@ fn check_node(
         return Ok(());
     }
     let services: BTreeSet<&str> =
-        stopping.iter().map(|name| context.topology.service_name_of(name)).collect();
+        stopping.iter().map(|name| context.topology.service_name_of(Some(node), name)).collect();
     let mut down = down_elsewhere(context, node, &services, reports);
     down.retain(|down| {
         !context.survey.can_do_without(down, context.topology, context.options, node, changes)
@@ -118,6 +118,7 @@ fn has_any(context: &StepContext<'_>, node: NodeId, services: &BTreeSet<&str>) -
         .instances_on(node)
         .iter()
         .map(|instance| topology[topology[*instance].service].name.as_str());
-    let installed = context.survey.of(node).state.health.names().map(|name| topology.service_name_of(name));
+    let installed =
+        context.survey.of(node).state.health.names().map(|name| topology.service_name_of(Some(node), name));
     wanted.chain(installed).any(|name| services.contains(name))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
@@ -129,11 +130,11 @@ impl RestoreStep {
                 format!("if {service} is active here, loads the backup, and sets its current data aside")
             }
             RestoreAction::Begin { .. } => {
-                let services = actions.iter().filter_map(|action| match action {
+                let mut services = actions.iter().filter_map(|action| match action {
                     RestoreAction::Begin { service } => Some(service.as_str()),
                     _ => None,
                 });
-                format!("marks the data of {} as incomplete", services.collect::<Vec<_>>().join(", "))
+                format!("marks the data of {} as incomplete", services.join(", "))
             }
             RestoreAction::End { service } => format!("marks the data of {service} as complete"),
         }

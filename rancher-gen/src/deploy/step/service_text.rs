@@ -63,12 +63,10 @@ pub(super) struct VersionsOnNode<'a> {
 
 impl VersionsOnNode<'_> {
     pub(super) fn of_job(&self, job: &Service) -> String {
-        if job.build.is_some() {
-            self.of_build(&job.image)
-        } else if job.is_container() {
-            format!(" ({})", split_image(&job.image).1)
-        } else {
-            String::new()
+        match job.image() {
+            Some(image) if job.build().is_some() => self.of_build(image),
+            Some(image) => format!(" ({})", split_image(image).1),
+            None => String::new(),
         }
     }
 
@@ -81,7 +79,10 @@ impl VersionsOnNode<'_> {
     }
 
     fn is_built(&self, image: &str) -> bool {
-        self.topology.services.iter().any(|service| service.build.is_some() && service.image == image)
+        self.topology
+            .services
+            .iter()
+            .any(|service| service.build().is_some() && service.image() == Some(image))
     }
 
     fn of_build(&self, image: &str) -> String {

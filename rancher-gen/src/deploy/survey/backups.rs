@@ -1,7 +1,6 @@
 //! The comparison of the nodes' data with the backups in the storage.
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::is_on_data_disk;
 use rancher_topology::topology::Backup;
 
 use super::{Machine, Survey};
@@ -68,7 +67,7 @@ impl Survey {
                 let Machine { state, pending, .. } = self.of(*node);
                 backup.folders.iter().all(|path| {
                     // A new machine has not mounted its data disk yet, which outlasts its predecessor.
-                    let is_hidden = !state.installed && is_on_data_disk(topology, *node, path);
+                    let is_hidden = !state.installed && topology.is_on_data_disk(*node, path);
                     pending.empty_data.contains(path) && !is_hidden
                 })
             })

@@ -65,16 +65,16 @@ fn with_running_images(topology: &Topology, machines: &[Machine]) -> Topology {
     for machine in machines.iter().filter(|machine| machine.record.is_none()) {
         for container in &machine.state.containers {
             images_by_service
-                .entry(topology.service_name_of(&container.name))
+                .entry(topology.service_name_of(machine.node, &container.name))
                 .or_default()
                 .insert(&container.image);
         }
     }
     let mut old = topology.clone();
-    for service in old.services.iter_mut().filter(|service| service.is_container()) {
-        let Some(images) = images_by_service.get(service.name.as_str()) else { continue };
-        if let Some(image) = images.iter().copied().find(|image| **image != service.image) {
-            service.image.clone_from(image);
+    for id in topology.service_ids() {
+        let Some(images) = images_by_service.get(topology[id].name.as_str()) else { continue };
+        if let Some(image) = images.iter().find(|image| topology[id].image() != Some(image)) {
+            old.set_running_image(id, image);
         }
     }
     old

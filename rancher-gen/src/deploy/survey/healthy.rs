@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use rancher_topology::change::resources::lost_machines;
 use rancher_topology::document::Provider;
-use rancher_topology::rollout::planning::{installed_on, is_on_data_disk};
-use rancher_topology::rollout::{ChangedFiles, active_check, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{ChangedFiles, active_check, installed_on};
 use rancher_topology::topology::{NodeId, Topology};
 
 use super::kubernetes::{process, release};
@@ -233,8 +233,8 @@ impl HealthyCluster<'_> {
         let new = &self.version.topology;
         let Some(old_node) = self.nodes.get(&new[node].machine_address) else { return false };
         self.lost.contains(old_node)
-            && is_on_data_disk(new, node, path)
-            && is_on_data_disk(self.old, *old_node, path)
+            && new.is_on_data_disk(node, path)
+            && self.old.is_on_data_disk(*old_node, path)
     }
 
     fn old_folder(&self, old_node: NodeId) -> BTreeMap<&str, &str> {
@@ -324,10 +324,8 @@ fn add_running_services(state: &mut NodeState, topology: &Topology, node: NodeId
         let name = name.to_string();
         let image = if process(topology, node) == Some(name.as_str()) {
             release(topology)
-        } else if service.is_container() {
-            Some(service.image.clone())
         } else {
-            None
+            service.image().map(str::to_owned)
         };
         if let Some(image) = image {
             state.containers.push(Container { name: name.clone(), image, started: String::new() });
@@ -348,7 +346,11 @@ fn add_data_and_roles(state: &mut NodeState, topology: &Topology, node: NodeId) 
         }
         let name = topology.container_name(*instance).to_string();
         if service.is_job() {
-            state.jobs.push(JobState { name, image: service.image.clone(), ..JobState::default() });
+            state.jobs.push(JobState {
+                name,
+                image: service.image().map_or_default(str::to_owned),
+                ..JobState::default()
+            });
         } else if service.placement.first() == Some(&node) && active_check(topology, *instance).is_some() {
             state.active.push(name);
         }
@@ -390,11 +392,10 @@ fn downloads(topology: &Topology, node: NodeId) -> BTreeSet<String> {
     let mut downloads = BTreeSet::new();
     for instance in topology.instances_on(node) {
         let service = &topology[topology[*instance].service];
-        if let Some(process) = &service.process {
+        if let Some(process) = service.process() {
             downloads.extend(process.packages.iter().map(ToString::to_string));
-        } else if service.is_container() {
-            downloads.insert(service.image.clone());
         }
+        downloads.extend(service.image().map(str::to_owned));
     }
     if topology.wireguard.is_some() {
         downloads.insert("wireguard-tools".to_owned());

@@ -1,6 +1,6 @@
 //! The members that a node of a healthy cluster would report.
 
-use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::product::member_scripts;
 use rancher_topology::topology::{DatabaseCluster, NodeId, Topology};
 
 use crate::remote::protocol::database::DatabaseState;

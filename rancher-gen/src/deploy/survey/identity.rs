@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use rancher_topology::topology::{NodeId, Service, Topology};
+use rancher_topology::topology::{NodeId, Runtime, Service, Topology};
 
 use super::{Machine, Mismatch, Survey, copies};
 use crate::answers::failure::words::listed;
@@ -231,7 +231,7 @@ fn reported_program<'a>(topology: &'a Topology, state: &'a NodeState, instance: 
     let image = state.image_of(instance);
     // A node names the images of its containers only if its files change, and the release of Kubernetes is no
     // image.
-    if let Some(service) = topology.service_of_container(instance).map(|id| &topology[id])
+    if let Some(service) = topology.service_of_container(None, instance).map(|id| &topology[id])
         && (image.is_none() || !service.is_container())
     {
         return program(service);
@@ -318,5 +318,8 @@ fn programs(topology: &Topology) -> BTreeSet<&str> {
 
 /// Returns the image, or the unit of a host process.
 fn program(service: &Service) -> &str {
-    service.process.as_ref().map_or(&service.image, |process| &process.unit)
+    match &service.runtime {
+        Runtime::Container(container) => &container.image,
+        Runtime::Process(process) => &process.unit,
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::net::Ipv4Addr;
 
+use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -62,6 +63,11 @@ pub(in crate::deploy) enum Mismatch {
 }
 
 impl Machine {
+    /// Returns true if an instance of a service is healthy here.
+    pub(in crate::deploy) fn runs_service(&self, topology: &Topology, service: &str) -> bool {
+        self.state.health.healthy().any(|name| topology.service_name_of(self.node, name) == service)
+    }
+
     pub(in crate::deploy) fn new(
         mut host: Host,
         node: Option<NodeId>,

@@ -29,7 +29,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::{Folder, stored_data};
+use rancher_topology::change::Folder;
+use rancher_topology::product::stored_data;
 use rancher_topology::topology::NodeId;
 use serde::{Deserialize, Serialize};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::Folder;
+use rancher_topology::change::Folder;
 use serde::{Deserialize, Serialize};
 
 use super::Machine;

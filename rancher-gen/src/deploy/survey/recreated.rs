@@ -67,7 +67,7 @@ fn users_of_secrets(topology: &Topology, node: NodeId, secrets: &[String]) -> Ve
 fn uses_any(service: &Service, secrets: &[String]) -> bool {
     let mut used: Vec<&str> = service.secrets().map(Name::as_str).collect();
     // The login of a registry does not reach the container, unless another key names the same secret.
-    for secret in service.registry.iter().flat_map(rancher_topology::topology::Registry::secrets) {
+    for secret in service.registry().into_iter().flat_map(rancher_topology::topology::Registry::secrets) {
         if let Some(position) = used.iter().position(|name| *name == secret.as_str()) {
             used.remove(position);
         }

@@ -2,8 +2,8 @@
 
 use rancher_topology::Topology;
 use rancher_topology::document::Quorum;
-use rancher_topology::rollout::planning::ServiceChange;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::ServiceChange;
 use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::Survey;
@@ -29,7 +29,7 @@ impl Survey {
         if !self.of(down.node).is_skipped || !has_equal_replicas(topology, service) {
             return false;
         }
-        let is_of_service = |container: &str| topology.service_name_of(container) == down.service;
+        let is_of_service = |container: &str| topology.service_name_of(Some(node), container) == down.service;
         let mut stopping =
             changes.iter().filter(|change| change.effect.stops() && is_of_service(&change.name));
         if stopping.all(|change| change.starts_first) {

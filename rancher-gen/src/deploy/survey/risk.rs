@@ -35,7 +35,7 @@ pub(in crate::deploy) fn down_on(
     let mut down = Vec::new();
     for (instance, problem) in report.health.unhealthy() {
         let text = format!("{instance} is not healthy on {}: {problem}", topology[node].name);
-        down.push(Down { service: topology.service_name_of(instance).to_owned(), node, text });
+        down.push(Down { service: topology.service_name_of(Some(node), instance).to_owned(), node, text });
     }
     down
 }
@@ -53,7 +53,7 @@ pub(in crate::deploy) fn at_risk<'d>(
     let stopping_services: BTreeSet<&str> = health
         .healthy()
         .filter(|name| stopping.contains(name))
-        .map(|name| topology.service_name_of(name))
+        .map(|name| topology.service_name_of(node, name))
         .collect();
     down.iter()
         .filter(|entry| Some(entry.node) != node)

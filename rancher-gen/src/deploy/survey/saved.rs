@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::with_jobs_on_spare_nodes;
+use rancher_topology::rollout::with_jobs_on_spare_nodes;
 use rancher_topology::topology::Service;
 use serde::{Deserialize, Serialize};
 
@@ -194,8 +194,7 @@ fn load_topology(record: &Record, environment: Option<&str>) -> Result<Topology,
             return Err(Error::Topology(source, diagnostics));
         }
     };
-    // The nodes keep their environment, also in a rollback to a version without the section `environments`.
-    topology.environment = environment.and_then(|name| name.parse().ok());
+    topology.set_environment(environment.and_then(|name| name.parse().ok()));
     Ok(topology)
 }
 
@@ -212,11 +211,7 @@ fn check_request(topology: &Topology, request: &Request, options: &Options) -> R
         | Request::Kubernetes { .. }
         | Request::Uninstall => {}
     }
-    // The planner reads these from the request, and `check` from the options.
-    let source = request.restore().map_or_default(|restore| restore.source.clone());
-    let restore = request.restored_services().to_vec();
-    let operation = request.kubernetes_operation().cloned();
-    Options { restore, source, operation, ..options.clone() }.check(topology)
+    request.check(topology, options)
 }
 
 /// Restores `Machine::node`. The nodes come first, in the order of the topology.

@@ -183,24 +183,27 @@ impl Surveyor<'_> {
     fn fetch_pulled_images(&self, survey: &mut Survey) {
         for service in &self.version.topology.services {
             let is_pulled = self.options.pull.contains(&service.name.to_string());
-            if is_pulled && service.is_container() && service.build.is_none() {
-                self.fetch_image(service, survey);
+            if is_pulled
+                && service.build().is_none()
+                && let Some(image) = service.image()
+            {
+                self.fetch_image(service, image, survey);
             }
         }
     }
 
     /// Asks one node of each architecture.
-    fn fetch_image(&self, service: &Service, survey: &mut Survey) {
+    fn fetch_image(&self, service: &Service, image: &str, survey: &mut Survey) {
         for node in &service.placement {
             let machine = &mut survey.machines[node.position()];
             // A new node can lack Docker.
             let may_lack_docker = !machine.state.installed && machine.state.tags.is_empty();
             let architecture = machine.state.architecture.clone();
-            let is_fetched = survey.fetched.iter().any(|build| build.is_of(&service.image, &architecture));
+            let is_fetched = survey.fetched.iter().any(|build| build.is_of(image, &architecture));
             if !can_be_asked(machine) || may_lack_docker || is_fetched {
                 continue;
             }
-            let fetched = match self.nodes.ask(&machine.host, &Fetch { image: service.image.clone() }) {
+            let fetched = match self.nodes.ask(&machine.host, &Fetch { image: image.to_owned() }) {
                 Ok(fetched) => fetched,
                 Err(problem) => {
                     machine.problem = Some(problem);
@@ -209,9 +212,8 @@ impl Surveyor<'_> {
             };
             machine.state.builds.extend(fetched.builds);
             if let Some(id) = fetched.id {
-                let image = service.image.clone();
                 survey.fetched.push(Build {
-                    image,
+                    image: image.to_owned(),
                     architecture,
                     id,
                     digest: None,

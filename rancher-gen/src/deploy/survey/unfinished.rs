@@ -103,7 +103,7 @@ pub(in crate::deploy) fn restore(
         };
     }
     let is_running =
-        machines.iter().any(|machine| names.iter().any(|name| machine.state.health.runs(topology, name)));
+        machines.iter().any(|machine| names.iter().any(|name| machine.runs_service(topology, name)));
     let mut words = names;
     words.extend(options.into_iter().flatten());
     words.extend(history.last_options.iter().map(String::as_str));

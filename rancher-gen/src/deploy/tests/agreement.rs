@@ -6,6 +6,7 @@ use fastrand::Rng;
 
 use super::{Site, follow_advice, options, percent, refusals, run, version_of};
 use crate::deploy::simulation::processes::Complete;
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{Plan, State, plan};
 
 /// Returns a site with a migration, a timer, a load balancer and Kubernetes, as far as `parts` has them.
@@ -49,7 +50,7 @@ fn text(site: &Site, parts: [bool; 2], values: [u8; 9]) -> String {
             "kubernetes: {{version: v1.35.{release}+rke2r1, servers: s, address: 10.0.1.100, rancher: {rancher}}}"
         );
     }
-    text.replace("nodes: {", &format!("nodes: {{{pools}"))
+    text.edited("nodes: {", &format!("nodes: {{{pools}"))
 }
 
 /// Returns the descriptions of the tasks that ran.

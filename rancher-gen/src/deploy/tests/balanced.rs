@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Version, options};
 use crate::deploy::simulation::containers::Simulation;
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::protocol::acme::{ExportAccountKey, ImportAccountKey, OrderDueCertificates};
 use crate::remote::protocol::balancer::{DrainTarget, ReturnTarget};
 use crate::remote::protocol::failure::Problem;
@@ -79,8 +80,8 @@ fn calls(old: &str, new: &str, edit: fn(&str, &mut Value)) -> String {
 
 #[test]
 fn each_target_is_out_while_it_changes_and_the_active_one_comes_last() {
-    let old = SITE.replace("passive: false", "passive: true");
-    let found = calls(&old, &old.replace("app:1", "app:2"), |node, reply| {
+    let old = SITE.edited("passive: false", "passive: true");
+    let found = calls(&old, &old.edited("app:1", "app:2"), |node, reply| {
         reply["active"] = json!(Vec::from_iter((node == "n-2").then_some("app")));
         // The former active member fails the check afterwards.
         reply["failing-listeners"] = json!(["front:80"]);
@@ -112,7 +113,7 @@ services: {app: {image: 'app:1', domain: app.test, listen: 3000}}
 
 #[test]
 fn a_target_that_does_not_return_stops_the_deployment() {
-    let found = calls(SITE, &SITE.replace("app:1", "app:2"), |_, reply| {
+    let found = calls(SITE, &SITE.edited("app:1", "app:2"), |_, reply| {
         reply["failing-listeners"] = json!(["front:80"]);
     });
     assert!(
@@ -129,7 +130,7 @@ fn a_deployment_without_steps_returns_only_the_targets_that_were_left_out() {
 
 #[test]
 fn a_new_haproxy_node_comes_last_also_without_records() {
-    let found = calls(SITE, &SITE.replace("lb: {count: 2", "lb: {count: 3"), |_, reply| {
+    let found = calls(SITE, &SITE.edited("lb: {count: 2", "lb: {count: 3"), |_, reply| {
         reply["record"] = Value::Null;
     });
     assert!(found.ends_with("lb-1, lb-3"), "{found}");
@@ -137,7 +138,7 @@ fn a_new_haproxy_node_comes_last_also_without_records() {
 
 #[test]
 fn a_former_node_is_drained_before_its_services_go() {
-    let found = calls(SITE, &SITE.replace("n: {count: 3", "n: {count: 2"), |_, reply| {
+    let found = calls(SITE, &SITE.edited("n: {count: 3", "n: {count: 2"), |_, reply| {
         reply["targets"] = json!(["10.0.1.13"]);
     });
     assert!(found.ends_with("out 13 7s, remove n-3"), "{found}");
@@ -146,8 +147,8 @@ fn a_former_node_is_drained_before_its_services_go() {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn a_pause_separates_the_nodes() {
-    let old = SITE.replace("active-passive: false", "update-delay: 1s");
-    let found = calls(&old, &old.replace("app:1", "app:2"), |_, _| {});
+    let old = SITE.edited("active-passive: false", "update-delay: 1s");
+    let found = calls(&old, &old.edited("app:1", "app:2"), |_, _| {});
     assert_eq!(found.matches("s for `update-delay`").count(), 2, "{found}");
 }
 

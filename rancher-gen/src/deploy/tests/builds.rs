@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 
 use super::identity::{running, shop};
 use super::{Options, Request, options, refusals, rollback, run, run_request, text};
-use crate::deploy::Report;
 use crate::deploy::history::Build;
 use crate::deploy::plan::{PlanInput, make};
 use crate::deploy::simulation::containers::Simulation;
 use crate::deploy::survey::healthy;
+use crate::deploy::{Report, Restore};
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::images::{Fetch, Pull, StoredBuild, TaggedBuild};
 use crate::remote::protocol::state::RunningBuild;
@@ -81,8 +81,7 @@ fn a_restore_names_the_images_and_builds_that_it_changes_and_runs_the_migrations
         machine.state.builds = vec![StoredBuild { id: "b".to_owned(), digest: String::new() }];
         machine.state.tags = vec![TaggedBuild { image: "web:1".to_owned(), build: "b".to_owned() }];
     }
-    let options = Options { restore: vec!["db".to_owned()], ..options() };
-    let request = &Request::from_options(&options);
+    let (request, options) = (&Request::Restore(Restore::new(["db"])), options());
     let input = PlanInput {
         topology: &new.topology,
         record: &new.record,

@@ -1,4 +1,4 @@
-//! A service is treated alike, whatever the name of its container is.
+//! A service is treated in the same way, whatever the name of its container is.
 
 use super::{Simulation, deploy, options, version_of};
 use crate::remote::locked;
@@ -33,13 +33,13 @@ fn another_major_version_is_refused_on_a_node_without_a_record() {
 }
 
 #[test]
-fn a_node_runs_the_service_of_its_container() {
+fn the_name_of_a_container_leads_back_to_its_service() {
     for (name, keys) in NAMINGS {
         let version = version_of(file(name, keys, "postgres:17.6"));
         let topology = &version.topology;
         let service = topology.service_named(name).unwrap();
         let container = topology.container_name(topology.instances_of(service).next().unwrap());
-        assert_eq!(topology.service_of_container(&container), Some(service), "{container}");
+        assert_eq!(topology.service_of_container(None, &container), Some(service), "{container}");
     }
 }
 
@@ -55,6 +55,15 @@ fn a_container_belongs_to_the_service_that_gives_it_its_name() {
     ] {
         let text = format!("{}\n  {other}", file("db", "naming: numbered,", "postgres:17.6"));
         let topology = rancher_topology::load(&text).unwrap();
-        assert_eq!(topology.service_name_of(container), expected, "{other}");
+        assert_eq!(topology.service_name_of(topology.node_named("a"), container), expected, "{other}");
     }
+}
+
+#[test]
+fn the_node_tells_two_containers_of_one_name_apart() {
+    let other = "wiki: {image: o:1, placement: b, container-name: main}";
+    let text = format!("{}\n  {other}", file("db", "container-name: main,", "postgres:17.6"));
+    let topology = rancher_topology::load(&text).unwrap();
+    let services = ["a", "b"].map(|node| topology.service_name_of(topology.node_named(node), "main"));
+    assert_eq!(services, ["db", "wiki"]);
 }

@@ -9,12 +9,12 @@ use super::{Options, Version, options, run, run_request, text, version_of};
 use crate::deploy::request::{Promotion, Request, Restore, Source};
 use crate::deploy::simulation::machines::Machines;
 use crate::deploy::survey::healthy;
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{Plan, plan};
-use crate::remote::protocol::NodeRequest;
-use crate::remote::protocol::Remarks;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::Install;
 use crate::remote::protocol::members::ChangeMembers;
+use crate::remote::protocol::{NodeRequest, Remarks};
 use crate::remote::{Host, IN_ORDER, Nodes};
 
 const DATABASE: &str = "databases: {db: {engine: postgres-17, placement: all, backup: '@daily', allow: {database-package: It is there}}}";
@@ -170,8 +170,7 @@ fn the_only_member_with_the_newest_data_cannot_leave() {
 
 /// Returns a version with one edit of its text.
 fn edited(version: &Version, old: &str, new: &str) -> Version {
-    assert!(version.record.topology.contains(old), "{old}");
-    version_of(version.record.topology.replace(old, new))
+    version_of(version.record.topology.edited(old, new))
 }
 
 #[test]
@@ -271,7 +270,7 @@ fn another_major_version_or_a_former_container_needs_the_upgrade() {
     let container = "services: {db: {image: 'postgres:17.6', product: postgresql, placement: s2, backup: '@daily', \
                      volumes: 'db:/var/lib/postgresql/data', environment: {POSTGRES_PASSWORD: {secret: DB_PASSWORD}}}}";
     for (old, source) in
-        [(container, "s2"), (&DATABASE.replace("-17", "-16"), "s1"), (&DATABASE.replace("-17", "-18"), "s1")]
+        [(container, "s2"), (&DATABASE.edited("-17", "-16"), "s1"), (&DATABASE.edited("-17", "-18"), "s1")]
     {
         let (old, new) = (file("123", old), file("123", DATABASE));
         let refused = refusals(&plan(&old, &new, &options()));
@@ -302,10 +301,10 @@ fn an_upgrade_is_refused_if_a_client_could_write_after_the_last_dump() {
     for (before, after, reason) in [
         (worker, worker, ""),
         (worker, "", "would not stop each worker"),
-        (worker, &worker.replace("s1", "s2"), "would not stop each worker"),
+        (worker, &worker.edited("s1", "s2"), "would not stop each worker"),
         (office, "", "Clients outside the file's services"),
     ] {
-        let old = file("123", &format!("{}\n{before}", DATABASE.replace("-17", "-16")));
+        let old = file("123", &format!("{}\n{before}", DATABASE.edited("-17", "-16")));
         let new = file("123", &format!("{DATABASE}\n{after}"));
         let refused = refusals(&plan_upgrade(&old, &new));
         assert!(refused.contains(reason) && refused.is_empty() == reason.is_empty(), "{after}: {refused}");

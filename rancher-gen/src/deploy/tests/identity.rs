@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use super::{Options, Version, deploy, follow_advice, options, refusals, version_of};
 use crate::deploy::simulation::containers::{Cluster, Simulation};
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::locked;
 
 pub(super) const SHOP: &str = "name: shop
@@ -20,10 +21,7 @@ services:
 pub(super) type Edits<'a> = &'a [(&'a str, &'a str)];
 
 pub(super) fn shop(edits: Edits<'_>) -> Version {
-    version_of(edits.iter().fold(SHOP.to_owned(), |text, (from, to)| {
-        assert!(text.contains(from), "{from}");
-        text.replace(from, to)
-    }))
+    version_of(edits.iter().fold(SHOP.to_owned(), |text, (from, to)| text.edited(from, to)))
 }
 
 pub(super) fn running(edits: Edits<'_>) -> Simulation {

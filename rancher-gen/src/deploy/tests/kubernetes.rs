@@ -6,8 +6,10 @@ use serde_json::{Value, json};
 
 use super::super::{Maintenance, Operation, Reboot};
 use super::{Options, Request, options, version_of};
+use crate::deploy::Restore;
 use crate::deploy::plan::{self, PlanInput};
 use crate::deploy::survey::healthy;
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{Install, Uninstall};
 use crate::remote::protocol::kubernetes::KubernetesAction;
@@ -107,9 +109,9 @@ impl Nodes for Canned<'_> {
 fn deploy(topology: &str, states: &str, operation: Option<Operation>) -> Result<String, String> {
     let (version, nodes) = (version_of(topology.to_owned()), Canned::new(states));
     let skip = MACHINES.iter().enumerate().filter(|(position, _)| nodes.is(*position, "skip"));
-    let options =
-        Options { skip: skip.map(|(_, (name, _))| (*name).to_owned()).collect(), operation, ..options() };
-    let (outcome, _) = super::run(&nodes, &version, &options);
+    let options = Options { skip: skip.map(|(_, (name, _))| (*name).to_owned()).collect(), ..options() };
+    let request = operation.map_or(Request::Deploy, |operation| Request::Kubernetes { operation });
+    let (outcome, _) = super::run_request(&nodes, &version, &request, &options);
     outcome.result.ok_or_else(|| super::text(&outcome.schedule.plan))?.unwrap();
     Ok(locked(&nodes.calls).join(", "))
 }
@@ -194,9 +196,9 @@ fn an_operation_adds_its_steps() {
 #[test]
 fn a_cluster_with_a_datastore_has_no_founder() {
     let topology = TOPOLOGY
-        .replace("+rke2r1", "+k3s1")
-        .replace("rke2", "k3s")
-        .replace("servers: s,", "servers: s, datastore: store,")
+        .edited("+rke2r1", "+k3s1")
+        .edited("rke2", "k3s")
+        .edited("servers: s,", "servers: s, datastore: store,")
         + "\nendpoints: {store: {addresses: 10.60.9.9, ports: 5432}}";
     let calls = deploy(&topology, "empty empty empty empty", None).unwrap();
     assert_eq!(calls, "s-2 install, s-3 install, s-1 install, a-1 install, s-1 charts");
@@ -216,14 +218,13 @@ fn a_node_is_drained_for_its_reboot_and_the_agents_come_last() {
 
 #[test]
 fn a_restore_of_a_service_beside_kubernetes_cannot_be_rolled_back() {
-    let file = TOPOLOGY.replace("nodes:\n", "nodes:\n  d: {first-address: 10.60.1.31, os: debian-13, engine: docker-29}\n")
+    let file = TOPOLOGY.edited("nodes:\n", "nodes:\n  d: {first-address: 10.60.1.31, os: debian-13, engine: docker-29}\n")
         + "\nbackups: {to: /backups}
 services: {db: {image: 'postgres:17.6', placement: d, volumes: 'rows:/var/lib/postgresql/data', backup: '@daily'}}";
     let version = version_of(file);
     let files = version.tree.iter().map(|(path, file)| (path.to_string(), file.contents.clone())).collect();
     let survey = &healthy::survey(&version.topology, &files, &version);
-    let options = &Options { restore: vec!["db".to_owned()], ..options() };
-    let request = &Request::from_options(options);
+    let (request, options) = (&Request::Restore(Restore::new(["db"])), &options());
     let input = PlanInput { topology: &version.topology, record: &version.record, request, options, survey };
     assert!(plan::make(input).is_final);
 }

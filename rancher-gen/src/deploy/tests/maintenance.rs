@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::super::step::drill::Drill;
 use super::super::{Maintenance, Reboot};
 use super::{Options, Request, Simulation, deploy, options, refusals, run_request, version_of};
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::protocol::balancer::{DrainTarget, ReturnTarget};
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{Install, Uninstall};
@@ -131,10 +132,10 @@ fn the_steps_and_the_refusals_follow_from_the_state() {
         wrong.extend((found != expected).then_some((state, command, found)));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
-    let pair = SITE.replace("placement: n, active", "placement: [n-1, n-2], active");
+    let pair = SITE.edited("placement: n, active", "placement: [n-1, n-2], active");
     assert_eq!(course(&pair, &pair, "", "reboot"), "quorum --interrupt store");
     assert_eq!(course(SITE, &pair, "", "reboot"), "undeployed");
-    let other = SITE.replace("name: site", "name: other").replace(":1'", ":2'");
+    let other = SITE.edited("name: site", "name: other").edited(":1'", ":2'");
     assert_eq!(course(SITE, &other, "", "uninstall"), "other-cluster");
 }
 

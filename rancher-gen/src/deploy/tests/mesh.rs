@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use super::{Plan, Simulation, Version, deploy, options, refusals, version_of};
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::locked;
 
 const MESH: &str = "mesh: wireguard";
@@ -127,7 +128,7 @@ fn a_release_needs_no_request_for_the_mesh() {
         let nodes = running(&version_of(text.clone()));
         let calls = || locked(&nodes.0).nodes.values().map(|node| node.calls).sum::<usize>();
         let before = calls();
-        succeed(&nodes, &version_of(text.replace("web:1", "web:2")), "");
+        succeed(&nodes, &version_of(text.edited("web:1", "web:2")), "");
         calls() - before
     });
     assert_eq!(with_mesh, without);
@@ -164,9 +165,9 @@ fn the_voters_of_a_quorum_do_not_change_their_addresses() {
 #[test]
 fn a_host_that_changes_the_outer_addresses_of_the_others_is_an_interruption() {
     let behind_nat =
-        text(MESH, "a1 b2").replace("a: 203.0.113.1", "a: {address: 10.0.0.1, public: 203.0.113.1}");
+        text(MESH, "a1 b2").edited("a: 203.0.113.1", "a: {address: 10.0.0.1, public: 203.0.113.1}");
     for (address, is_cut) in [("203.0.113.4", false), ("10.0.0.4", true)] {
-        let new = version_of(behind_nat.replace(", b:", &format!(", d: {address}, b:")));
+        let new = version_of(behind_nat.edited(", b:", &format!(", d: {address}, b:")));
         let plan = crate::deploy::plan(&version_of(behind_nat.clone()), &new, &options());
         assert_eq!(
             plan.interruptions.iter().any(|interruption| interruption.reason.contains("mesh")),

@@ -9,6 +9,9 @@ mod builds;
 mod container_names;
 mod copies;
 mod databases;
+#[path = "../../../../tests/support/edit.rs"]
+#[allow(dead_code, unreachable_pub, reason = "other tests share the file")]
+mod edit;
 mod history;
 mod identity;
 mod images;
@@ -45,6 +48,7 @@ use super::request::{Request, Rollback};
 use super::rollback::Earlier;
 use super::simulation::containers::Simulation;
 use super::{Obstacle, Options, Plan, Report, Secrets, Version};
+use crate::deploy::tests::edit::Edit as _;
 use crate::remote::{Nodes, locked};
 
 const NAMES: [&str; 5] = ["app", "api", "queue", "store", "wiki"];
@@ -147,7 +151,7 @@ pub(super) fn version_of(text: String) -> Version {
 
 /// Runs a deployment, and returns its outcome with all that it printed before its steps.
 fn deploy(nodes: &Simulation, version: &Version, options: &Options) -> (Outcome, String) {
-    deploy_request(nodes, version, &Request::from_options(options), options)
+    deploy_request(nodes, version, &Request::deployment(options), options)
 }
 
 fn deploy_request(
@@ -163,7 +167,7 @@ fn deploy_request(
 }
 
 fn run(nodes: &dyn Nodes, version: &Version, options: &Options) -> (Outcome, Report) {
-    run_request(nodes, version, &Request::from_options(options), options)
+    run_request(nodes, version, &Request::deployment(options), options)
 }
 
 fn run_request(
@@ -305,7 +309,7 @@ fn check_edit(seed: u64) {
             .any(|(_, node, own)| *own == path && cluster.nodes[node].disk.get(own) == Some(&address));
         let is_named = plans
             // The note about a copy does not excuse a folder that has not arrived.
-            .replace("'s data stays in", "")
+            .edited("'s data stays in", "")
             .contains(&format!("stays in {path} on n-{}", address.octets()[3] - 10));
         assert!(is_used || is_named, "{path} of {address} is stranded\n{told}");
     }

@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::{Options, Version, deploy, options, version_of};
+use crate::deploy::Restore;
 use crate::deploy::plan::{self, PlanInput};
 use crate::deploy::request::Request;
 use crate::deploy::simulation::containers::{SIZE, Simulation};
@@ -222,8 +223,7 @@ services: {{db: {{unit: postgresql, product: postgresql, placement: n-{node}, da
     };
     let installed = postgres_on(1);
     let files = installed.tree.iter().map(|(path, file)| (path.to_string(), file.contents.clone())).collect();
-    let options = &Options { restore: vec!["db".to_owned()], ..options() };
-    let request = &Request::from_options(options);
+    let (request, options) = (&Request::Restore(Restore::new(["db"])), &options());
     for (node, is_refused) in [(1, false), (2, true)] {
         let version = postgres_on(node);
         let survey = &healthy::survey(&installed.topology, &files, &version);

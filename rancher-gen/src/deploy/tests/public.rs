@@ -1,5 +1,6 @@
 //! `SimulatedNodes` as a program uses it: only through the public API.
 
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{
     CertificateState, Cluster, End, JobResult, Maintenance, Options, Reboot, Refusal, Report, Secrets,
     SimulatedNodes, Status, Version,
@@ -21,7 +22,7 @@ fn with_tag(service: &str, tag: u8) -> Version {
 
 /// Returns the site with `app:2`, which replaces the old container without a stand-in.
 fn stopping_first() -> Version {
-    Version::load(&SITE.replace("'app:1'", "'app:2', update: stop-first"), None, None).unwrap()
+    Version::load(&SITE.edited("'app:1'", "'app:2', update: stop-first"), None, None).unwrap()
 }
 
 fn site() -> Version {

@@ -11,6 +11,7 @@ use super::builds::Altered;
 use super::{options, run, text, version_of};
 use crate::deploy::refusal::generated::check_lines;
 use crate::deploy::simulation::containers::Simulation;
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{Options, Plan};
 use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::installation::{BesideStep, RunBeside};
@@ -101,14 +102,14 @@ const FROM_THE_FILE: &[(&str, &str, [&str; 2])] = &[
 fn other_files() -> Vec<(String, &'static str)> {
     let site = file(1, "SITE", "");
     let on_aws = site
-        .replace("10.0.1.11", "{a: 10.0.1.11, b: 10.0.2.11}")
-        .replace("name: lan,", "name: lan, provider: aws,")
-        .replace("0/24}}", "0/24, zone: eu-west-1a}, b: {cidr: 10.0.2.0/24, zone: eu-west-1b}}");
+        .edited("10.0.1.11", "{a: 10.0.1.11, b: 10.0.2.11}")
+        .edited("name: lan,", "name: lan, provider: aws,")
+        .edited("0/24}}", "0/24, zone: eu-west-1a}, b: {cidr: 10.0.2.0/24, zone: eu-west-1b}}");
     vec![
         (file(1, "SITE, product: redis", ""), "stop-first database"),
         (file(1, "job: true", ""), "stop-first job"),
         (
-            site.replace("image: 'web:TAG'", "run: /bin/web").replace("listen: 80", "listen: 81"),
+            site.edited("image: 'web:TAG'", "run: /bin/web").edited("listen: 80", "listen: 81"),
             "stop-first host-process",
         ),
         (
@@ -119,7 +120,7 @@ fn other_files() -> Vec<(String, &'static str)> {
             ),
             "stop-first starter",
         ),
-        (site.replace("docker-29", "docker-1.13"), "start-twice! no-compose-plugin"),
+        (site.edited("docker-29", "docker-1.13"), "start-twice! no-compose-plugin"),
         (on_aws, "stop-first aws"),
     ]
 }
@@ -157,7 +158,7 @@ fn releases() -> Vec<(Plan, &'static str)> {
         ),
         (plan_between(&site(1, ""), &site(1, "secrets: [KEY]")), "start-twice files-change"),
         (plan_between(&site(1, "secrets: [KEY]"), &site(1, "secrets: [KEY]")), "alternate"),
-        (plan_between(&site(2, ""), &site(2, "").replace("/up", "/ready")), "stop-first probe-changes"),
+        (plan_between(&site(2, ""), &site(2, "").edited("/up", "/ready")), "stop-first probe-changes"),
         (plan_between(&site(1, ""), &site(1, "publish: '8080:80'")), "stop-first ports-change"),
         (plan_between(&site(1, ""), &taken), "stop-first ports-change"),
         (plan_between(&with_server, &with_server), "stop-first server-changes"),
@@ -244,7 +245,7 @@ fn a_site_waits_for_a_new_second_port_only_if_its_proxies_come_before_it() {
     ] {
         let version = |update: &str, tag: &str| {
             let text = file(2, &format!("SITE{keys}, update: {update}"), &others);
-            version_of(text.replacen("placement: n,", "placement: n-1,", 1).replace("TAG", tag))
+            version_of(text.edited_once("placement: n,", "placement: n-1,").replace("TAG", tag))
         };
         let nodes = Simulation::default();
         run(&nodes, &version("stop-first", "1"), &options());

@@ -12,7 +12,7 @@ use super::scenarios::{WITH_BACKUPS, with_backups};
 use super::{Options, Request, Version, deploy, options, refusals, run_session, version_of};
 use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
-use crate::deploy::{Cluster, Plan, Reboot, Secrets, SimulatedNodes, replay};
+use crate::deploy::{Cluster, Plan, Reboot, Restore, Secrets, SimulatedNodes, replay};
 use crate::remote::Nodes;
 use crate::remote::protocol::NodeRequest;
 
@@ -81,8 +81,7 @@ fn a_refused_move() {
 #[test]
 fn a_restore() {
     let nodes = running(&WITH_BACKUPS);
-    let options = Options { restore: vec!["db".to_owned(), "wiki".to_owned()], ..options() };
-    let request = Request::from_options(&options);
+    let (request, options) = (Request::Restore(Restore::new(["db", "wiki"])), options());
     let (plan, _) = run_and_replay(&with_backups(&nodes), &shop(&WITH_BACKUPS), &request, options);
     assert_has_task(&plan, "restore");
 }

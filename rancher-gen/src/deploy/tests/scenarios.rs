@@ -12,7 +12,8 @@ use super::transcript::{run_request_with_scripts, run_with_scripts};
 use super::{Options, Outcome, Report, Request, Version, balanced, deploy, options, rollback_to, version_of};
 use crate::deploy::rollback::Earlier;
 use crate::deploy::simulation::containers::Simulation;
-use crate::deploy::{Maintenance, Operation, Reboot};
+use crate::deploy::tests::edit::Edit as _;
+use crate::deploy::{Maintenance, Operation, Reboot, Restore};
 use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::acme::OrderDueCertificates;
 use crate::remote::protocol::backups::{ListBackups, RestoreAction};
@@ -43,10 +44,8 @@ fn short_call(line: &str) -> String {
     let (node, script) = line.split_once("$ ").unwrap();
     let Some((_, options)) = script.split_once("/secrets.env ") else { return format!("{node}: probe.sh") };
     let options = options.split(';').next().unwrap_or_default();
-    let options = options
-        .replace("--holder HOLDER ", "")
-        .replace("--lease 60 --progress ", "")
-        .replace(" --result", "");
+    let options =
+        options.edited("--holder HOLDER ", "").edited("--lease 60 --progress ", "").edited(" --result", "");
     format!("{node}: {}", if options == "--result" { "(installs)" } else { &options })
 }
 
@@ -109,7 +108,7 @@ fn a_release_with_a_migration() {
 
 #[test]
 fn a_release_behind_haproxy() {
-    let version = version_of(balanced::SITE.replace("app:1", "app:2"));
+    let version = version_of(balanced::SITE.edited("app:1", "app:2"));
     check("release-behind-haproxy", &behind_haproxy(), &version, &options());
 }
 
@@ -122,12 +121,7 @@ fn a_release_with_stand_ins_and_missing_certificates() {
             reply["domains"] = json!([["app.test", "valid", "", ""]]);
         }
     });
-    check(
-        "release-with-certificates",
-        &nodes,
-        &version_of(WITH_DOMAIN.replace("app:1", "app:2")),
-        &options(),
-    );
+    check("release-with-certificates", &nodes, &version_of(WITH_DOMAIN.edited("app:1", "app:2")), &options());
 }
 
 #[test]
@@ -159,11 +153,16 @@ fn a_failure_and_its_rollback() {
 #[test]
 fn a_restore() {
     let (nodes, version) = (running(&WITH_BACKUPS), shop(&WITH_BACKUPS));
-    let restoring =
-        |names: &str| Options { restore: names.split(' ').map(str::to_owned).collect(), ..options() };
-    check("restore", &with_backups(&nodes), &version, &restoring("db wiki"));
+    let restoring = |names: &str| Request::Restore(Restore::new(names.split(' ')));
+    check_request("restore", &with_backups(&nodes), &version, &restoring("db wiki"), &options());
     locked(&nodes.0).nodes.remove(&address(21));
-    check("restore-on-an-empty-machine", &with_backups(&nodes), &version, &restoring("db"));
+    check_request(
+        "restore-on-an-empty-machine",
+        &with_backups(&nodes),
+        &version,
+        &restoring("db"),
+        &options(),
+    );
 }
 
 #[test]
@@ -186,6 +185,6 @@ fn kubernetes() {
     let version = version_of(TOPOLOGY.to_owned());
     check("kubernetes-upgrade", &Canned::new("old+charts old old old"), &version, &options());
     check("kubernetes-node-leaves", &Canned::new("ok ok rules empty+new ok"), &version, &options());
-    let restore = Options { operation: Some(Operation::Restore("old".to_owned())), ..options() };
-    check("kubernetes-restore", &Canned::new("ok snapshot ok ok"), &version, &restore);
+    let restore = Request::Kubernetes { operation: Operation::Restore("old".to_owned()) };
+    check_request("kubernetes-restore", &Canned::new("ok snapshot ok ok"), &version, &restore, &options());
 }

@@ -1,5 +1,6 @@
 //! Releases while one of three servers is down, and its return.
 
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{
     Cluster, End, Maintenance, Options, Refusal, Report, Secrets, SimulatedNodes, Version, replay,
 };
@@ -45,7 +46,7 @@ fn refusals(report: &Report) -> Vec<Refusal> {
 
 #[test]
 fn each_version_of_a_job_runs_once_whichever_node_is_down() {
-    for text in [SITE, &SITE.replace("image: 'migrate:TAG'", "run: /bin/migrate TAG")] {
+    for text in [SITE, &SITE.edited("image: 'migrate:TAG'", "run: /bin/migrate TAG")] {
         let nodes = running(text);
         for (tag, down, expected) in [
             (2, "a", "b"),

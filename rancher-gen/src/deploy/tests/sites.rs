@@ -1,6 +1,7 @@
 //! A site closes before jobs and new containers, and opens after them.
 
 use super::{options, version_of};
+use crate::deploy::tests::edit::Edit as _;
 use crate::deploy::{Cluster, Plan, Secrets, SimulatedNodes, Version, plan};
 
 const PASSWORD: &str = "basic-auth: {team: {secret: TEAM}}";
@@ -115,7 +116,7 @@ fn a_renamed_load_balancer_does_not_get_the_rules_of_another_one() {
 services:
   site: {image: 'wiki:1', placement: n, publish: '3000:80'}
   tools: {image: 'tools:1', placement: n, publish: '4000:80'}";
-    assert_eq!(closings(old, &old.replace("outer", "public").replace("wiki:1", "wiki:2")), [""; 0]);
+    assert_eq!(closings(old, &old.edited("outer", "public").edited("wiki:1", "wiki:2")), [""; 0]);
 }
 
 #[test]

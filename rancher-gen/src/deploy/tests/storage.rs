@@ -9,7 +9,7 @@ use super::scenarios::with_backups;
 use super::{Options, deploy, options, refusals, run, run_request, text};
 use crate::deploy::request::{DatabaseCopy, Request};
 use crate::deploy::simulation::containers::Simulation;
-use crate::deploy::{Advice, AdviceEffect, status};
+use crate::deploy::{Advice, AdviceEffect, Restore, status};
 use crate::remote::protocol::NodeRequest;
 use crate::remote::protocol::backups::ListBackups;
 
@@ -171,8 +171,12 @@ fn a_copy_beside_the_service_takes_the_newest_or_the_named_backup_and_stops_noth
 #[test]
 fn the_history_has_the_choice_of_a_restore_whose_node_has_lost_it() {
     let (simulation, version) = (running(WITH_BACKUPS), shop(WITH_BACKUPS));
-    let restore = Options { restore: vec!["db".to_owned()], ..options() };
-    assert_eq!(run(&with_backups(&simulation), &version, &restore).0.history.last_choices["db"], "4f1c9a2e");
+    let restore = Request::Restore(Restore::new(["db"]));
+    assert_eq!(
+        super::run_request(&with_backups(&simulation), &version, &restore, &options()).0.history.last_choices
+            ["db"],
+        "4f1c9a2e"
+    );
 
     let nodes = Altered(&simulation, |_: &str, _: &dyn NodeRequest, reply: &mut Value| {
         let Some(text) = reply["history"].as_str() else { return };
@@ -183,12 +187,12 @@ fn the_history_has_the_choice_of_a_restore_whose_node_has_lost_it() {
         reply["history"] = json!(history.to_string());
         reply["restoring"] = json!(["db"]);
     });
-    let of_refusals = |options: &Options| -> Vec<Advice> {
-        let obstacles = run(&nodes, &version, options).0.schedule.plan.obstacles;
+    let of_refusals = |request: &Request| -> Vec<Advice> {
+        let obstacles = super::run_request(&nodes, &version, request, &options()).0.schedule.plan.obstacles;
         obstacles.into_iter().flat_map(|obstacle| obstacle.advice).collect()
     };
     for advice in
-        [status::ask(&nodes, &version.topology).advice, of_refusals(&options()), of_refusals(&restore)]
+        [status::ask(&nodes, &version.topology).advice, of_refusals(&Request::Deploy), of_refusals(&restore)]
     {
         let lines = advice.iter().map(ToString::to_string);
         let restores: Vec<String> = lines.filter(|line| line.contains("rancher-gen restore")).collect();

@@ -98,7 +98,7 @@ pub(super) fn run_with_scripts(
     version: &Version,
     options: &Options,
 ) -> (Outcome, Report, String) {
-    run_request_with_scripts(nodes, version, &Request::from_options(options), options)
+    run_request_with_scripts(nodes, version, &Request::deployment(options), options)
 }
 
 pub(super) fn run_request_with_scripts(

@@ -96,7 +96,7 @@ impl Files {
         let number = self.names.len();
         self.names.push(source.name);
         if let Some(label) = broken.as_ref().and_then(|broken| broken.labels.first()) {
-            let line = 1 + source.text.bytes().take(label.span.start).filter(|byte| *byte == b'\n').count();
+            let line = input::line_at(&source.text, label.span.start);
             self.error(Some(Place { file: number, line }), "this is not UTF-8. Save the file as UTF-8");
             return None;
         }

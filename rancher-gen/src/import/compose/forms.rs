@@ -3,6 +3,7 @@
 //! Sources: Compose Specification, "Services" and "Merge and override".
 
 use indexmap::IndexMap;
+use itertools::Itertools as _;
 use rancher_topology::topology::Build;
 
 use super::files::{Files, joined};
@@ -176,7 +177,7 @@ fn mount(item: &Value, folder: &str) -> Option<Value> {
     }
     // These options are the default.
     let is_needed = |option: &&String| !matches!(option.as_str(), "" | "rw");
-    let options = options.iter().filter(is_needed).cloned().collect::<Vec<_>>().join(",");
+    let options = options.iter().filter(is_needed).cloned().join(",");
     let source = if kind == "bind" { joined(folder, source) } else { source.to_owned() };
     let fields =
         [("type", kind), ("source", &source), ("target", &joined("/", target)), ("options", &options)];

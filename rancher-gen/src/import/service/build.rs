@@ -1,5 +1,6 @@
 //! Converts `build`.
 
+use itertools::Itertools as _;
 use rancher_topology::foreign;
 use rancher_topology::topology::Build;
 
@@ -124,5 +125,5 @@ pub(in crate::import) fn between(from: &str, to: &str) -> String {
     let [from, to] = [from, to].map(|path| joined(&here.to_string_lossy(), path));
     let [from, to] = [&from, &to].map(|path| path.split('/').filter(|part| !part.is_empty()));
     let common = from.clone().zip(to.clone()).take_while(|(one, other)| one == other).count();
-    from.skip(common).map(|_| "..").chain(to.skip(common)).collect::<Vec<_>>().join("/")
+    from.skip(common).map(|_| "..").chain(to.skip(common)).join("/")
 }

@@ -31,9 +31,10 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
     let mut list = String::new();
     for instance in topology.containers_on(node) {
         let service = &topology[topology[instance].service];
+        let Some(image) = service.image() else { continue };
         for folder in &service.assets {
             let container = topology.container_name(instance);
-            let _ = writeln!(list, "{container}\t{}\t{folder}\t{}", service.image, store(service, folder));
+            let _ = writeln!(list, "{container}\t{image}\t{folder}\t{}", store(service, folder));
         }
     }
     if list.is_empty() {

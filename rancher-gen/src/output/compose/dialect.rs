@@ -4,7 +4,7 @@ use rancher_topology::scalar::Engine;
 
 /// A compose file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Dialect {
+pub(crate) enum Dialect {
     /// File format 2.0, for engines from 1.10 (API 1.22). Source: `config_schema_v2.0.json` of docker-compose 1.26.2.
     Format2_0,
     /// File format 2.1, for engines from 1.12. It adds health checks.
@@ -16,7 +16,7 @@ pub enum Dialect {
 impl Dialect {
     /// Returns the newest format that an engine supports.
     #[must_use]
-    pub fn of(engine: &Engine) -> Self {
+    pub(crate) fn of(engine: &Engine) -> Self {
         if engine.has_compose_plugin() {
             Self::Specification
         } else if engine.has_health_checks() {
@@ -28,7 +28,7 @@ impl Dialect {
 
     /// Returns the value of the `version` key, if the format has that key.
     #[must_use]
-    pub const fn version(self) -> Option<&'static str> {
+    pub(crate) const fn version(self) -> Option<&'static str> {
         match self {
             Self::Format2_0 => Some("2.0"),
             Self::Format2_1 => Some("2.1"),
@@ -37,27 +37,24 @@ impl Dialect {
     }
 
     /// Returns whether the engine can run health checks (Docker 1.12 and later).
-    #[must_use]
-    pub const fn has_health_checks(self) -> bool {
+    pub(crate) const fn has_health_checks(self) -> bool {
         !matches!(self, Self::Format2_0)
     }
 
     /// Returns whether `${NAME-DEFAULT}` is supported (docker-compose 1.9 and later, with format 2.1).
-    #[must_use]
-    pub const fn has_defaults(self) -> bool {
+    pub(crate) const fn has_defaults(self) -> bool {
         !matches!(self, Self::Format2_0)
     }
 
     /// Returns whether `${NAME:?MESSAGE}`, which rejects an empty value, is supported. Source: Compose Specification,
     /// "Interpolation".
-    #[must_use]
-    pub const fn can_demand(self) -> bool {
+    pub(crate) const fn can_demand(self) -> bool {
         matches!(self, Self::Specification)
     }
 
     /// Returns the command that reads this format: the standalone docker-compose or the Compose plugin.
     #[must_use]
-    pub const fn program(self) -> &'static str {
+    pub(crate) const fn program(self) -> &'static str {
         match self {
             Self::Format2_0 | Self::Format2_1 => "/usr/local/bin/docker-compose",
             Self::Specification => "/usr/bin/docker compose",

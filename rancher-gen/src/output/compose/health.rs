@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::rollout::planning::failed_save_script;
+use itertools::Itertools as _;
+use rancher_topology::product::failed_save_script;
 use rancher_topology::scalar::Duration;
 use rancher_topology::topology::{Health, InstanceId, NodeId, Probe, Service, ServiceId, Topology};
 use serde::Serialize;
@@ -25,7 +26,7 @@ pub(super) fn runs_in_container(service: &Service, dialect: Dialect) -> bool {
     // `start_period` needs format 2.3.
     service.is_container()
         && dialect.has_health_checks()
-        && !health.tls
+        && !health.probe.uses_tls()
         && (health.start_period.is_none() || dialect == Dialect::Specification)
         && (health.probe.port().is_none() || service.has_bash())
 }
@@ -54,7 +55,7 @@ pub(super) fn arguments(
 /// Fails if the HTTP path cannot be quoted for a shell.
 pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
     let header = |before: &str, after: &str| {
-        health.host.as_ref().map_or_default(|host| format!("{before}Host: {host}{after}"))
+        health.probe.host().map_or_default(|host| format!("{before}Host: {host}{after}"))
     };
     Ok(match &health.probe {
         Probe::Command { .. } => {
@@ -62,18 +63,19 @@ pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Res
             words.iter().map(|word| quote::sh(word)).collect::<Result<Vec<_>, _>>()?.join(" ")
         }
         Probe::Tcp { port } => format!("exec 3<>/dev/tcp/127.0.0.1/{port}"),
-        Probe::Http { port, path } if health.tls => {
+        Probe::Http { port, path, .. } if health.probe.uses_tls() => {
             let url = quote::sh(&format!("https://127.0.0.1:{port}{path}"))?;
             format!("curl -fksS -o /dev/null {}{url}", header("-H '", "' "))
         }
-        Probe::Http { port, path } => format!(
+        Probe::Http { port, path, .. } => format!(
             "exec 3<>/dev/tcp/127.0.0.1/{port} && printf 'GET %s HTTP/1.0\\r\\n{}\\r\\n' {} >&3 \
              && read -r -t {} _ status _ <&3 && [[ $status == 2??{} ]]",
             header("", "\\r\\n"),
             quote::sh(path.as_str())?,
             seconds(*health.timeout),
             health
-                .statuses
+                .probe
+                .statuses()
                 .iter()
                 .map(|status| format!(" || $status == {status}*"))
                 .collect::<Vec<_>>()
@@ -92,7 +94,7 @@ fn seconds(time: Duration) -> String {
 ///
 /// If only another service can start a container, that service is responsible for its check.
 #[must_use]
-pub fn probes(topology: &Topology, node: NodeId) -> Vec<(InstanceId, &Health)> {
+pub(crate) fn probes(topology: &Topology, node: NodeId) -> Vec<(InstanceId, &Health)> {
     let own = topology.instances_on(node).iter().copied();
     own.filter(|instance| super::is_startable(topology, topology[topology[*instance].service].started_by))
         .filter_map(|instance| Some((instance, topology[topology[instance].service].health.as_ref()?)))
@@ -109,7 +111,7 @@ fn watched(topology: &Topology, node: NodeId) -> Vec<(InstanceId, &Health)> {
 
 /// Returns the interval of the node's health timer in seconds, or `None` if Docker runs all checks.
 #[must_use]
-pub fn period(topology: &Topology, node: NodeId) -> Option<u64> {
+pub(crate) fn period(topology: &Topology, node: NodeId) -> Option<u64> {
     let intervals = watched(topology, node).into_iter().map(|(_, health)| whole_seconds(*health.interval));
     intervals.min().map(|shortest| shortest.max(SHORTEST_PERIOD))
 }
@@ -194,7 +196,7 @@ fn servers(topology: &Topology, node: NodeId, outside: &OutsidePorts) -> Vec<Ser
         let id = topology[*instance].service;
         let service = &topology[id];
         let sets = outside.0.get(&id).filter(|_| super::is_startable(topology, service.started_by))?;
-        let words = |ports: &BTreeSet<u16>| ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
+        let words = |ports: &BTreeSet<u16>| ports.iter().map(u16::to_string).join(" ");
         Some(Server {
             name: topology.container_name(*instance).to_string(),
             is_container: service.is_container(),
@@ -272,7 +274,7 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
         };
         let port = health.probe.port();
         let seconds = seconds(*health.timeout);
-        let unit = topology[topology[instance].service].process.as_ref().map(|process| process.unit.clone());
+        let unit = topology[topology[instance].service].process().map(|process| process.unit.clone());
         let headers = topology.probe_headers(&topology[topology[instance].service]);
         Ok(Check {
             container: name(instance),
@@ -281,8 +283,8 @@ pub(super) fn script(cx: &Context<'_>, node: NodeId) -> Result<Option<Script>, R
             arguments,
             of_image: health.is_of_image(),
             path,
-            tls: health.tls,
-            statuses: health.statuses.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
+            tls: health.probe.uses_tls(),
+            statuses: health.probe.statuses().iter().join(" "),
             as_https: headers.as_ref().is_some_and(|headers| headers.is_https),
             host: headers.map_or_else(|| health.host_header(), |headers| headers.host).value,
             is_for_others: (outside.0.get(&topology[instance].service).zip(port))
@@ -322,7 +324,7 @@ pub(super) fn notes(topology: &Topology, node: NodeId) -> Vec<String> {
         let because = if has_start_period && dialect == Dialect::Format2_1 {
             Some(format!("the compose files for {engine} have no start period"))
         } else if dialect.has_health_checks() {
-            let has_only_tls = watched(topology, node).iter().all(|(_, health)| health.tls);
+            let has_only_tls = watched(topology, node).iter().all(|(_, health)| health.probe.uses_tls());
             has_only_tls.then(|| "health checks with TLS need OpenSSL".to_owned())
         } else {
             Some(format!("{engine} does not support health checks"))

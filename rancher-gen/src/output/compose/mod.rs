@@ -29,17 +29,17 @@ use rancher_topology::topology::{
 };
 
 use definitions::Definitions;
-pub use dialect::Dialect;
+pub(crate) use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
-pub use health::{period, probes};
+pub(crate) use health::{period, probes};
 pub(super) use network::{
     UNIT as NETWORK_UNIT, aliases, bridges, creation as bridge_creation, words as network_words,
 };
 pub(super) use options::grace_seconds;
 pub(crate) use options::lines as option_lines;
 pub(super) use recreated::on_nodes;
-pub use recreated::{Recreated, outdated, recreated};
-pub use start::Order;
+pub(crate) use recreated::{Recreated, outdated, recreated};
+pub(crate) use start::Order;
 pub(crate) use start::later;
 pub(super) use start::needs;
 use twin::Twin;
@@ -50,12 +50,12 @@ use crate::tree::Mode;
 
 /// The `compose` output.
 #[derive(Debug)]
-pub struct Compose;
+pub(crate) struct Compose;
 
 /// The containers of one compose file on one node.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Stack {
+pub(crate) struct Stack {
     /// The name used in units and compose projects: `person`, or the starter's name.
     pub name: String,
     /// The file in the node's folder.
@@ -107,25 +107,25 @@ impl Stack {
     /// Returns the compose project name. It is unique per file, so `--remove-orphans` spares the containers of other
     /// files.
     #[must_use]
-    pub fn project(&self) -> String {
+    pub(crate) fn project(&self) -> String {
         format!("rancher-gen-{}", self.name).to_ascii_lowercase().replace('.', "-").replace('@', "_")
     }
 
     /// Returns the name of the stack's systemd unit.
     #[must_use]
-    pub fn unit(&self) -> String {
+    pub(crate) fn unit(&self) -> String {
         format!("rancher-gen-{}.service", self.name)
     }
 
     /// Returns the path of the compose file on the node.
     #[must_use]
-    pub fn path(&self) -> String {
+    pub(crate) fn path(&self) -> String {
         format!("/etc/rancher-gen/{}", self.file)
     }
 
     /// Returns the start order, if any container waits for another one's health check.
     #[must_use]
-    pub fn order(&self, topology: &Topology) -> Option<Order> {
+    pub(crate) fn order(&self, topology: &Topology) -> Option<Order> {
         start::waits(topology, self).then(|| Order::of(topology, self))
     }
 
@@ -134,25 +134,24 @@ impl Stack {
     /// If Docker restarted an owner, the other containers would stay in its old, dead network namespace. Containers
     /// that no unit starts are still restarted by Docker.
     #[must_use]
-    pub fn supervised(&self) -> bool {
+    pub(crate) fn supervised(&self) -> bool {
         self.startable && !self.owners.is_empty()
     }
 
     /// Returns the secrets that the containers use, without duplicates.
     #[must_use]
-    pub fn secrets(&self, topology: &Topology) -> Vec<Name> {
+    pub(crate) fn secrets(&self, topology: &Topology) -> Vec<Name> {
         secrets_of(topology, &self.instances)
     }
 
     /// Returns whether any container uses a secret.
-    #[must_use]
-    pub fn takes_secrets(&self, topology: &Topology) -> bool {
+    pub(crate) fn takes_secrets(&self, topology: &Topology) -> bool {
         !self.secrets(topology).is_empty()
     }
 
     /// Returns Docker's restart policy for a container.
     #[must_use]
-    pub fn restart(&self, topology: &Topology, instance: InstanceId) -> Restart {
+    pub(crate) fn restart(&self, topology: &Topology, instance: InstanceId) -> Restart {
         let owner = self.supervised() && self.owners.contains(&instance);
         if owner { Restart::No } else { *topology[topology[instance].service].restart }
     }
@@ -172,8 +171,7 @@ fn owners(topology: &Topology, instances: &[InstanceId]) -> Vec<InstanceId> {
 
 /// Returns the stacks of a node: `person` first, then the starters in the order of the topology file. Jobs are in
 /// none of them.
-#[must_use]
-pub fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
+pub(crate) fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
     let containers = || topology.containers_on(node).filter(|i| !topology[topology[*i].service].is_job());
     let mut starters: Vec<StartedBy> =
         containers().map(|i| topology[topology[i].service].started_by).collect();
@@ -224,7 +222,7 @@ fn is_startable(topology: &Topology, started_by: StartedBy) -> bool {
 
 /// Returns the secrets that a node needs, sorted and without duplicates.
 #[must_use]
-pub fn secrets(topology: &Topology, node: NodeId) -> Vec<Name> {
+pub(crate) fn secrets(topology: &Topology, node: NodeId) -> Vec<Name> {
     let instances = topology.instances_on(node);
     let mut names = secrets_of(topology, instances);
     names.extend(instances.iter().filter_map(|one| topology.certificate_secret(*one)));

@@ -50,7 +50,7 @@ pub(in crate::output) fn bridges<'t>(topology: &'t Topology, instances: &[Instan
         instances.iter().map(|instance| topology[*instance].service).collect();
     let (alone, sharing): (Vec<ServiceId>, Vec<ServiceId>) =
         services.into_iter().partition(|id| topology.own_network(*id).is_some());
-    let ids: BTreeSet<_> = sharing.iter().flat_map(|id| &topology[*id].bridges).collect();
+    let ids: BTreeSet<_> = sharing.iter().flat_map(|id| topology[*id].network.bridges()).collect();
     let own_networks = alone.into_iter().flat_map(|id| topology.docker_bridges(id));
     ids.into_iter().map(|id| &topology[*id]).chain(own_networks).collect()
 }
@@ -86,16 +86,13 @@ pub(super) fn attachments(topology: &Topology, instance: InstanceId) -> Vec<Atta
         return topology.docker_bridges(id).into_iter().map(attachment).collect();
     }
     let service = &topology[id];
-    let bridges = service.bridges.iter().map(|id| {
+    let bridges = service.network.bridges().iter().map(|id| {
         let own = || service.options.addresses.iter().filter(|address| topology[*id].contains(**address));
         let address = |is_ipv4| own().find(|address| address.is_ipv4() == is_ipv4).map(ToString::to_string);
         Attachment { name: topology[*id].docker_name(), ipv4: address(true), ipv6: address(false) }
     });
-    let services = (service.in_service_network && !service.bridges.is_empty()).then(|| Attachment {
-        name: topology.service_network_name(),
-        ipv4: None,
-        ipv6: None,
-    });
+    let services = (service.network.has_service_network() && !service.network.bridges().is_empty())
+        .then(|| Attachment { name: topology.service_network_name(), ipv4: None, ipv6: None });
     bridges.chain(services).collect()
 }
 

@@ -1,5 +1,6 @@
 //! Container options as entries of a compose file, and the time that containers need to stop.
 
+use itertools::Itertools as _;
 use rancher_topology::document::compose::{Shape, service_key};
 use rancher_topology::topology::{InstanceId, OptionValue, Service, Topology};
 
@@ -30,11 +31,11 @@ pub(crate) fn lines(
             (Shape::Processors, _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
             (Shape::Gpus, OptionValue::One(choice), _) => gpu_reservation(&choice),
             (Shape::Ulimits, ..) => {
-                let limits = options
+                let mut limits = options
                     .ulimits
                     .iter()
                     .map(|(name, limit)| format!("{name}: {{soft: {}, hard: {}}}", limit.soft, limit.hard));
-                format!("ulimits: {{{}}}", limits.collect::<Vec<_>>().join(", "))
+                format!("ulimits: {{{}}}", limits.join(", "))
             }
             // Source: moby, `daemon/create.go`: this value resets the entrypoint.
             (Shape::Arguments, OptionValue::List(words), _) if words.is_empty() => {
@@ -43,7 +44,7 @@ pub(crate) fn lines(
             (Shape::Arguments, ..) => {
                 let written = options.entrypoint.as_deref().unwrap_or_default();
                 let all = words::words(topology, topology[instance].node, written)?;
-                format!("entrypoint: [{}]", all.iter().map(Raw::as_str).collect::<Vec<_>>().join(", "))
+                format!("entrypoint: [{}]", all.iter().map(Raw::as_str).join(", "))
             }
             (_, OptionValue::True, _) => format!("{key}: true"),
             (_, OptionValue::One(word), _) => format!("{key}: {}", quote::compose(&word)?),

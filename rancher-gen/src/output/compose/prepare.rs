@@ -182,7 +182,7 @@ pub(super) fn secret_files(topology: &Topology, stack: &Stack, instance: Instanc
 
 fn pull(topology: &Topology, instance: InstanceId) -> Option<Pull<'_>> {
     let service = &topology[topology[instance].service];
-    let login = service.registry.as_ref().map(|registry| Login {
+    let login = service.registry().map(|registry| Login {
         server: if registry.host == "docker.io" { "https://index.docker.io/v1/" } else { &registry.host },
         user: match &registry.user_secret {
             Some(name) => format!("secret:{name}"),
@@ -193,7 +193,7 @@ fn pull(topology: &Topology, instance: InstanceId) -> Option<Pull<'_>> {
     let region = topology.ecr_region(instance);
     let platform = service.options.platform.as_deref();
     (login.is_some() || region.is_some() || platform.is_some()).then_some(Pull {
-        image: &service.image,
+        image: service.image()?,
         platform,
         login,
         region,

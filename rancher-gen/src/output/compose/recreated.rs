@@ -11,7 +11,7 @@ use crate::tree::Tree;
 /// Containers that are briefly interrupted on a group of nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Recreated {
+pub(crate) struct Recreated {
     /// The names of the containers.
     pub containers: Vec<String>,
     /// The nodes on which they run.
@@ -22,7 +22,11 @@ pub struct Recreated {
 ///
 /// `docker compose up` recreates every container whose definition has changed, and keeps its volumes.
 #[must_use]
-pub fn recreated(topology: &Topology, tree: &Tree, old: impl Fn(&str) -> Option<String>) -> Vec<Recreated> {
+pub(crate) fn recreated(
+    topology: &Topology,
+    tree: &Tree,
+    old: impl Fn(&str) -> Option<String>,
+) -> Vec<Recreated> {
     on_nodes(topology, |node| redefined(topology, tree, node, &old))
 }
 
@@ -30,8 +34,11 @@ pub fn recreated(topology: &Topology, tree: &Tree, old: impl Fn(&str) -> Option<
 /// of a file.
 ///
 /// The installer does not restart them automatically. Containers that it recreates anyway are excluded.
-#[must_use]
-pub fn outdated(topology: &Topology, tree: &Tree, old: impl Fn(&str) -> Option<String>) -> Vec<Recreated> {
+pub(crate) fn outdated(
+    topology: &Topology,
+    tree: &Tree,
+    old: impl Fn(&str) -> Option<String>,
+) -> Vec<Recreated> {
     on_nodes(topology, |node| {
         let recreated = redefined(topology, tree, node, &old);
         let is_changed = |path: &str| {

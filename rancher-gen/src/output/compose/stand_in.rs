@@ -4,7 +4,6 @@
 
 use std::fmt::Write as _;
 
-use rancher_topology::rollout::planning::{is_switched, switched_ports};
 use rancher_topology::topology::{InstanceId, NodeId, Service, Topology};
 
 use super::{Dialect, Stack, Twin, grace_seconds, prepare, view};
@@ -43,11 +42,11 @@ fn settings(topology: &Topology, service: &Service) -> String {
     let balancers = topology
         .load_balancers
         .iter()
-        .filter(|own| own.target_groups().any(|group| is_switched(service, group)));
+        .filter(|own| own.target_groups().any(|group| service.is_switched(group)));
     let drain =
         balancers.map(|own| own.drain_timeout.milliseconds.div_ceil(1_000)).max().unwrap_or(DRAIN_TIME);
     let mut text = format!("drain {drain}\nstop {}\n", grace_seconds(service));
-    for own in switched_ports(service) {
+    for own in service.switched_ports() {
         let address = own.address.filter(|own| !own.is_unspecified()).map_or_default(|own| format!(" {own}"));
         let _ = writeln!(text, "port {} {}{address}", own.host.first(), own.container.first());
     }

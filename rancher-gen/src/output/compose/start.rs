@@ -17,7 +17,7 @@ use crate::template::{Piece, Raw};
 /// The order in which the containers of a stack start.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Order {
+pub(crate) struct Order {
     /// The script on the node that starts the containers that wait.
     pub script: String,
     /// The unit that runs the script.

@@ -1,7 +1,6 @@
 //! The data for the compose templates.
 
 use rancher_topology::document::Restart;
-use rancher_topology::rollout::planning::switched_ports;
 use rancher_topology::scalar::{Key, Name};
 use rancher_topology::topology::{
     self, EnvironmentValue, InstanceId, NodeId, Probe, ServiceId, ServiceNetwork, StartedBy, Topology,
@@ -186,7 +185,8 @@ pub(super) fn stand_in(
     file.heading =
         format!("The container that serves while {} is replaced.", topology.container_name(instance));
     // Docker forwards packets only to the ports that a container publishes somewhere.
-    let ports = switched_ports(&topology[topology[instance].service])
+    let ports = topology[topology[instance].service]
+        .switched_ports()
         .map(|own| format!("127.0.0.1::{}", own.container));
     let ports: std::collections::BTreeSet<String> = ports.collect();
     for service in &mut file.services {
@@ -255,7 +255,7 @@ fn service(
     Ok(Service {
         key: key(topology, instance)?,
         container: stack.container(topology, instance),
-        image: service.image.clone(),
+        image: service.image().map_or_default(str::to_owned),
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
@@ -427,13 +427,9 @@ fn command(topology: &Topology, instance: InstanceId) -> Result<Vec<Raw>, Unquot
 fn network_mode(topology: &Topology, stack: &Stack, id: ServiceId, node: NodeId) -> Option<String> {
     match topology[id].network {
         ServiceNetwork::Host => Some("host".into()),
-        ServiceNetwork::Bridge { .. }
-            if topology[id].in_service_network || !topology[id].bridges.is_empty() =>
-        {
-            None
-        }
-        _ if topology[id].network.is_none() => Some("none".into()),
-        ServiceNetwork::Bridge { .. } | ServiceNetwork::Overlays(_) => Some("bridge".into()),
+        ServiceNetwork::Services { .. } | ServiceNetwork::Bridges(_) => None,
+        ServiceNetwork::None => Some("none".into()),
+        ServiceNetwork::DefaultBridge { .. } | ServiceNetwork::Overlays(_) => Some("bridge".into()),
         ServiceNetwork::Of(owner) => {
             let owner = topology.instance_on(owner, node)?;
             let name = topology.container_name(owner);

@@ -326,7 +326,7 @@ fn service_rows(service: &Service) -> Vec<Row> {
         }
         .to_owned()
     });
-    if let Some(process) = service.process.as_ref().filter(|_| !service.files.is_empty()) {
+    if let Some(process) = service.process().filter(|_| !service.files.is_empty()) {
         all.known("after a change of files", &process.on_change, |way| format!("{way:?}").to_lowercase());
     }
     if !service.logging.is_empty() {

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::document::Provider;
 use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route, Wire};
@@ -246,7 +247,7 @@ fn ports(all: &[Ports]) -> String {
         (!own.is_empty()).then(|| format!("{}/{protocol}", many::some(own)))
     };
     let whole = all.iter().filter(|ports| ports.protocol == Protocol::Ip).map(ToString::to_string);
-    [Protocol::Tcp, Protocol::Udp].into_iter().filter_map(line).chain(whole).collect::<Vec<_>>().join("\n")
+    [Protocol::Tcp, Protocol::Udp].into_iter().filter_map(line).chain(whole).join("\n")
 }
 
 fn end(endpoint: FlowEndpoint, internet: &'static str) -> Option<End> {

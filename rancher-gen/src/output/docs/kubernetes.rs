@@ -74,7 +74,7 @@ pub(super) fn render(cx: &Context<'_>, out: &mut Rendering) -> Result<(), Render
         program: Raw::word(cluster.distribution.as_str()),
         version: checked(&cluster.version.to_string())?,
         host: checked(&cluster.host)?,
-        unit: checked(topology[cluster.server_service].process.as_ref().map_or("", |own| &own.unit))?,
+        unit: checked(topology[cluster.server_service].process().map_or("", |own| &own.unit))?,
         servers: names(&cluster.servers),
         agents: names(&cluster.agents),
         has_etcd: !cluster.has_datastore,

@@ -1,5 +1,6 @@
 //! The table of listeners and rules of an application or network load balancer.
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::LoadBalancer;
 use serde::Serialize;
@@ -48,7 +49,7 @@ pub(super) fn of(topology: &Topology, balancer: &LoadBalancer) -> Listeners {
         acme: topology.acme.as_ref().filter(|_| has_issued).map(|own| own.directory.value.clone()),
         dns: topology.acme.as_ref().and_then(|acme| acme.dns.as_ref()).map(|dns| DnsProvider {
             name: dns.provider.to_string(),
-            secrets: dns.secrets.values().map(ToString::to_string).collect::<Vec<_>>().join(", "),
+            secrets: dns.secrets.values().join(", "),
         }),
         preserving: Vec::new(),
         with_proxy_header: Vec::new(),

@@ -3,8 +3,9 @@
 use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
-use rancher_topology::netfilter::InterfacePattern;
+use rancher_topology::scalar::InterfacePattern;
 use rancher_topology::topology::NodeId;
 
 /// The longest list that is always printed in full.
@@ -39,8 +40,8 @@ pub(crate) fn addresses_of(topology: &Topology, nodes: &[NodeId]) -> String {
 }
 
 /// Joins all items with commas.
-pub(crate) fn listed<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
-    all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>().join(", ")
+pub(crate) fn listed(all: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    all.into_iter().join(", ")
 }
 
 /// The interfaces that a firewall covers.
@@ -83,7 +84,7 @@ pub(super) fn braces(last: usize) -> String {
     match last {
         1 => "1".to_owned(),
         2..=HANDFUL => {
-            format!("{{{}}}", (1..=last).map(|number| number.to_string()).collect::<Vec<_>>().join(","))
+            format!("{{{}}}", (1..=last).map(|number| number.to_string()).join(","))
         }
         _ => format!("{{1..{last}}}"),
     }

@@ -239,7 +239,7 @@ fn containers(
     let row = |name: String, service: ServiceId| Container {
         name,
         role: topology[service].role.to_string(),
-        image: topology[service].image.clone(),
+        image: topology[service].image().map_or_default(str::to_owned),
         started_by: match topology[service].started_by {
             StartedBy::Person if topology[service].runs_once() => "a deployment, as a job".to_owned(),
             StartedBy::Person if topology[service].is_job() => "a timer, as a job".to_owned(),
@@ -299,22 +299,21 @@ fn network(topology: &Topology, service: ServiceId) -> String {
     match &topology[service].network {
         ServiceNetwork::Host => "host network".to_owned(),
         ServiceNetwork::Of(owner) => format!("shared with {}", topology[*owner].name),
-        network if network.is_none() => "none".to_owned(),
+        ServiceNetwork::None => "none".to_owned(),
         ServiceNetwork::Overlays(overlays) => many::listed(names(overlays)),
         _ if topology.own_network(service).is_some() => "its own".to_owned(),
-        ServiceNetwork::Bridge { .. }
-            if topology[service].in_service_network || !topology[service].bridges.is_empty() =>
-        {
-            let bridges = topology[service].bridges.iter().map(|id| topology[*id].name.to_string());
+        ServiceNetwork::Services { bridges } | ServiceNetwork::Bridges(bridges) => {
+            let bridges = bridges.iter().map(|id| topology[*id].name.to_string());
             many::listed(
                 topology[service]
-                    .in_service_network
+                    .network
+                    .has_service_network()
                     .then(|| "service network".to_owned())
                     .into_iter()
                     .chain(bridges),
             )
         }
-        ServiceNetwork::Bridge { overlays } => {
+        ServiceNetwork::DefaultBridge { overlays } => {
             many::listed(std::iter::once("bridge".to_owned()).chain(names(overlays)))
         }
     }

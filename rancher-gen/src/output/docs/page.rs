@@ -1,5 +1,6 @@
 //! The values of the main page and of the configuration. Its sections follow the Rancher wiki page, and empty sections are omitted.
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider, Scheme};
 use rancher_topology::flow::{Reason, Route};
@@ -395,10 +396,7 @@ fn balancer(cx: &Context<'_>, reach: &Reach, printed: &mut Printed, id: LoadBala
         has_front: !balancer.fronts().is_empty(),
         reached_from: Setting::new(&balancer.scheme, |scheme| {
             if !balancer.fronts().is_empty() {
-                return format!(
-                    "the internet, through {}",
-                    balancer.fronts().iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ")
-                );
+                return format!("the internet, through {}", balancer.fronts().iter().join(" or "));
             }
             match scheme {
                 Scheme::InternetFacing => "the internet",
@@ -463,7 +461,7 @@ fn policies(balancer: &LoadBalancer) -> Vec<Policy> {
     }
     let policy = |(name, ports): (&Name, Vec<u16>)| Policy {
         name: name.to_string(),
-        listed: ports.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and "),
+        listed: ports.iter().join(" and "),
         commands: Commands { balancer: Raw::name(&balancer.name), policy: Raw::name(name), ports },
     };
     policies.into_iter().map(policy).collect()
@@ -487,8 +485,9 @@ fn options(topology: &Topology) -> Vec<[String; 3]> {
     for service in &topology.services {
         let stated = service.options.stated().into_iter().map(|(key, value)| {
             let words = value.into_words().into_iter();
-            let quoted = words.map(|word| if key == "entrypoint" { sh(&word).unwrap_or(word) } else { word });
-            (key, quoted.collect::<Vec<_>>().join(" "))
+            let mut quoted =
+                words.map(|word| if key == "entrypoint" { sh(&word).unwrap_or(word) } else { word });
+            (key, quoted.join(" "))
         });
         let volumes = service.named_volumes().map(|name| ("named volume", name.to_owned()));
         let files = service.options.secrets.iter().map(|file| ("secret file", file.path.clone()));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::{Acme, NodeId};
 use serde::Serialize;
@@ -45,14 +46,14 @@ fn settings(topology: &Topology, node: NodeId) -> Option<Settings<'_>> {
         directory: &acme.directory,
         email: &acme.email,
         public: Vec::from_iter(public.map(ToString::to_string).collect::<BTreeSet<_>>()).join(" "),
-        domains: domains.into_keys().collect::<Vec<_>>().join(" "),
+        domains: domains.into_keys().join(" "),
         proxies: acme.proxies.len(),
         has_front: topology.has_front(node),
         offset: PERIOD * position / acme.proxies.len(),
         dns: acme.dns.as_ref().map(|dns| Dns {
             provider: dns.provider.as_str(),
             settings: dns.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
-            resolvers: dns.resolvers.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
+            resolvers: dns.resolvers.iter().join(" "),
             provable_by_http: Vec::from_iter(topology.provable_by_http(node)).join(" "),
             position,
         }),

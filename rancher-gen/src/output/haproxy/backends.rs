@@ -1,7 +1,6 @@
 //! The backends of a listener in `haproxy.cfg`, with their health checks.
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::is_switched;
 use rancher_topology::scalar::ListenerProtocol;
 use rancher_topology::topology::{Health, Listener, LoadBalancer, NodeId, Page, Probe, TargetGroup};
 use serde::Serialize;
@@ -98,7 +97,7 @@ pub(super) fn backend(
     };
     let check_options =
         [(checks_tls, "check-ssl"), (balancer.listeners.iter().any(expects_header), "check-send-proxy")];
-    let starts_first = topology.services.iter().any(|own| is_switched(own, group));
+    let starts_first = topology.services.iter().any(|own| own.is_switched(group));
     let second_port = topology.second_port_behind(group);
     let forward_options = [
         (forwards_tls, "ssl"),
@@ -139,7 +138,7 @@ pub(super) fn backend(
             .any(|other| other.listen.protocol == ListenerProtocol::Https && *other.health_check == **check),
         // A standby is healthy with a further status, such as Vault's 429, and has to get no clients.
         check_statuses: match repeated_probe(topology, group) {
-            Some(health) if !has_standby => health.statuses.clone(),
+            Some(health) if !has_standby => health.probe.statuses().to_vec(),
             _ => Vec::new(),
         },
         check_timeout: check_timeout(topology, group),

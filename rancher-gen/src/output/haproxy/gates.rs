@@ -3,7 +3,7 @@
 //! They use no name of the configuration around them, which can be of any release. `templates/node/changes/proxy/gates.sh` inserts them.
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{Gate, GateRule};
+use rancher_topology::rollout::{Gate, GateRule};
 use rancher_topology::topology::RuleSettings;
 
 use super::routes::method_and_text;

@@ -76,7 +76,7 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
             method,
             folders: &backup.folders,
             excluded: &backup.exclude,
-            unit: service.process.as_ref().map(|own| own.unit.as_str()),
+            unit: service.process().map(|own| own.unit.as_str()),
             user: user(service),
             format: cluster.map(|cluster| format!("postgres-{}", cluster.major)),
             locale: cluster.map(|cluster| cluster.locale.as_str()),
@@ -105,7 +105,7 @@ fn other_writers(topology: &Topology, backup: &Backup, node: NodeId) -> Vec<Stri
             continue;
         }
         let name = topology.container_name(instance);
-        names.push(match &topology[id].process {
+        names.push(match topology[id].process() {
             _ if topology[id].is_job() => format!("rancher-gen-job@{name}.timer"),
             Some(process) => process.unit.clone(),
             None => name.to_string(),

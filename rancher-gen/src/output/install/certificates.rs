@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 
+use itertools::Itertools as _;
 use rancher_topology::topology::{InstanceId, NodeId, Topology};
 use serde::Serialize;
 
@@ -29,7 +30,7 @@ struct Request<'t> {
 fn alternative_names(topology: &Topology, instance: InstanceId) -> String {
     let typed =
         |name: String| format!("{}:{name}", if name.parse::<IpAddr>().is_ok() { "IP" } else { "DNS" });
-    topology.certificate_names(instance).into_iter().map(typed).collect::<Vec<_>>().join(",")
+    topology.certificate_names(instance).into_iter().map(typed).join(",")
 }
 
 pub(super) fn render_script(cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {

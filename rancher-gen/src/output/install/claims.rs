@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::rollout::stored_data;
+use itertools::Itertools as _;
+use rancher_topology::product::stored_data;
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{InstanceId, Namespace, NodeId, Topology};
 use serde::Serialize;
@@ -44,9 +45,7 @@ impl Claims {
             let ranges = ipv4
                 .chain(bridge.ipv6_cidr.iter().map(|range| range.to_string()))
                 .filter(|_| !bridge.existing);
-            claims
-                .networks
-                .push(std::iter::once(bridge.docker_name()).chain(ranges).collect::<Vec<_>>().join(" "));
+            claims.networks.push(std::iter::once(bridge.docker_name()).chain(ranges).join(" "));
         }
         claims
     }
@@ -55,7 +54,7 @@ impl Claims {
         let (id, name) = (topology[instance].service, topology.container_name(instance));
         let service = &topology[id];
         let names = [&name, &service.name].into_iter().chain(&service.options.aliases);
-        self.names.push(names.map(rancher_topology::scalar::Name::as_str).collect::<Vec<_>>().join(" "));
+        self.names.push(names.map(rancher_topology::scalar::Name::as_str).join(" "));
 
         let published = service
             .publish_with_second_port()

@@ -121,24 +121,6 @@ pub(super) fn patroni_configuration(
     render_patroni(cx.topology, cx.templates, cluster, &node.name, Raw::number(node.address))
 }
 
-/// Gives Patroni's files the text of the built-in template, with references for the node. The JSON of `show` has released that key.
-///
-/// # Errors
-/// Fails if YAML cannot represent a setting.
-pub(crate) fn add_patroni_texts(topology: &mut Topology) -> Result<(), RenderError> {
-    for cluster in topology.database_clusters.clone() {
-        let address = Raw::word("${{ address }}");
-        let text = render_patroni(topology, &Templates::embedded(), &cluster, "${{ node }}", address)?;
-        let servers = topology.services.iter_mut().filter(|service| service.name == cluster.name);
-        for file in servers.flat_map(|server| &mut server.files) {
-            if file.path == DatabaseCluster::PATRONI_CONFIG {
-                file.text = Some(text.as_str().into());
-            }
-        }
-    }
-    Ok(())
-}
-
 fn render_patroni(
     topology: &Topology,
     templates: &Templates,

@@ -23,7 +23,7 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
     let pool = topology.pool_of(node);
     let Some(disk) = &pool.data_disk else { return Ok(()) };
     let services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
-    let processes = services.filter_map(|service| match &service.process {
+    let processes = services.filter_map(|service| match service.process() {
         Some(_) if service.is_job() => Some(format!("rancher-gen-job@{}.service", service.name)),
         Some(process) if process.is_installed() => Some(process.unit.clone()),
         _ => None,

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
+use itertools::Itertools as _;
 use rancher_topology::document::{Cni, IngressController};
 use rancher_topology::scalar::Distribution;
 use rancher_topology::topology::{
@@ -129,7 +130,7 @@ fn view<'t>(
     let node = topology[instance].node;
     let is_server = cluster.is_server(node);
     let (program, role) = (cluster.distribution.as_str(), if is_server { "server" } else { "agent" });
-    let peers =
+    let mut peers =
         cluster.servers.iter().filter(|peer| **peer != node).map(|peer| topology[*peer].address.to_string());
     let mut fixed = vec![format!("role: {program} {role}"), format!("name: {}", topology[node].name)];
     if is_server {
@@ -155,7 +156,7 @@ fn view<'t>(
         join: (!is_server || !cluster.has_datastore).then(|| cluster.join_url()),
         entrances: entrances(topology, cluster, node).join(" "),
         has_etcd: is_server && !cluster.has_datastore,
-        peers: peers.collect::<Vec<_>>().join(" "),
+        peers: peers.join(" "),
         fixed,
         cis: cluster.cis,
         stop_script: if program == "rke2" && topology.has_default(EditionDefault::UnitScripts) {

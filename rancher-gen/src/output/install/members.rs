@@ -1,6 +1,6 @@
 //! The scripts of a product for its members.
 
-use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::product::member_scripts;
 use rancher_topology::topology::{ServiceId, Topology};
 
 /// Returns the name and the complete text of each script.

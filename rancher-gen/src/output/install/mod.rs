@@ -20,9 +20,10 @@ mod volumes;
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use rancher_topology::policy::needs_direct_routing;
-use rancher_topology::rollout::planning::caching_clients;
-use rancher_topology::rollout::{ActiveCheck, active_check, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{ActiveCheck, active_check, caching_clients};
 use rancher_topology::scalar::{DnsName, Name};
 use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Process, StartedBy, Topology};
 use serde::Serialize;
@@ -30,7 +31,6 @@ use serde::Serialize;
 use super::{Context, Output, RenderError, Rendering, compose, jobs, systemd};
 use crate::tree::Mode;
 
-pub(crate) use database::add_patroni_texts;
 pub(crate) use process::file_path;
 pub(crate) use process::restarted;
 
@@ -114,7 +114,7 @@ fn active_host(topology: &Topology, instance: InstanceId, port: u16) -> Option<&
             .filter(|own| own.target_groups.iter().any(|own| own.health_check.port == port));
         listeners.find_map(|listener| listener.health_check_host.as_ref())
     });
-    of_listener.or_else(|| topology[topology[instance].service].health.as_ref()?.host.as_ref())
+    of_listener.or_else(|| topology[topology[instance].service].health.as_ref()?.probe.host())
 }
 
 fn active(topology: &Topology, node: NodeId) -> Vec<String> {
@@ -136,18 +136,18 @@ fn active(topology: &Topology, node: NodeId) -> Vec<String> {
 fn built_images(topology: &Topology, node: NodeId) -> String {
     let services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
     let images: BTreeSet<&str> =
-        services.filter(|own| own.build.is_some()).map(|own| own.image.as_str()).collect();
+        services.filter(|service| service.build().is_some()).filter_map(|service| service.image()).collect();
     Vec::from_iter(images).join(" ")
 }
 
 fn client_row((client, servers): (&Name, &BTreeSet<Name>)) -> String {
-    std::iter::once(client).chain(servers).map(Name::as_str).collect::<Vec<_>>().join(" ")
+    std::iter::once(client).chain(servers).map(Name::as_str).join(" ")
 }
 
 /// Returns whether a service of the node has `unit: docker`.
 fn describes_engine(topology: &Topology, node: NodeId) -> bool {
     let services = topology.instances_on(node).iter().map(|one| &topology[topology[*one].service]);
-    services.filter_map(|service| service.process.as_ref()).any(Process::is_engine)
+    services.filter_map(|service| service.process()).any(Process::is_engine)
 }
 
 impl Output for Install {
@@ -170,7 +170,7 @@ impl Output for Install {
         let own = || stacks.iter().filter(|stack| stack.startable);
         let containers = own().flat_map(|stack| {
             stack.instances.iter().map(|one| {
-                let image = &topology[topology[*one].service].image;
+                let image = topology[topology[*one].service].image().unwrap_or_default();
                 format!("{} {} {image}", stack.name, topology.container_name(*one))
             })
         });
@@ -199,10 +199,7 @@ impl Output for Install {
             modes: systemd::modes(topology, node).join(" "),
             processes: process::in_order(topology, node).join(" "),
             has_engine: engine.is_docker(),
-            started: started
-                .map(|one| topology.container_name(*one).to_string())
-                .collect::<Vec<_>>()
-                .join(" "),
+            started: started.map(|one| topology.container_name(*one).to_string()).join(" "),
             compose: if needs_engine { compose::Dialect::of(engine).program() } else { "" },
             containers: containers.collect(),
             built: built_images(topology, node),

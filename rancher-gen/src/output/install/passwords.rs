@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{initial_passwords, password_scripts};
+use rancher_topology::rollout::{initial_passwords, password_scripts};
 use rancher_topology::topology::NodeId;
 
 use crate::output::{RenderError, Rendering, secrets};

@@ -12,8 +12,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use rancher_topology::document::{OnChange, Quorum};
-use rancher_topology::rollout::planning::{KnownFaults, without_replica};
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{KnownFaults, stored_data, without_replica};
 use rancher_topology::scalar::{FileMode, FileOwner, Name, Os};
 use rancher_topology::topology::{
     DatabaseCluster, EnvironmentValue, Haproxy, InstanceId, NodeId, Process, ServiceId, ServiceKind, Topology,

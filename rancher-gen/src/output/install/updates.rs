@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use rancher_topology::document::Quorum;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use rancher_topology::topology::{EditionDefault, NodeId, Topology};
 
 use crate::output::{RenderError, Rendering};

@@ -1,8 +1,7 @@
 //! The data for the `rules.v4` and `rules.v6` templates.
 
-use rancher_topology::netfilter::InterfacePattern;
 use rancher_topology::policy::{HostPolicy, HostRule};
-use rancher_topology::scalar::{PortRange, Traffic};
+use rancher_topology::scalar::{InterfacePattern, PortRange, Traffic};
 use rancher_topology::topology::Node;
 use serde::Serialize;
 

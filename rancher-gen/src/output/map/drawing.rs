@@ -11,7 +11,7 @@ use super::label::{BACKUP_PROBLEM, LINE_HEIGHT, LineKind, NAME_HEIGHT};
 use super::layout::{Extent, MARGIN, PADDING, mono, pill, plain, widest};
 use super::legend::{self, legend};
 use super::live::{Live, Tally};
-use super::rows::{Row, Subject, severity_name};
+use super::rows::{Row, Subject};
 use super::words::{counted, part, ports};
 use crate::output::docs::many;
 use crate::template::Raw;
@@ -254,7 +254,7 @@ impl Painter<'_> {
                 }
                 LineKind::Backup => ("backups", Some(self.mark("backup")), text.as_str()),
                 LineKind::Findings(severity) => {
-                    ("findings", Some(Raw::word(severity_name(*severity))), text.as_str())
+                    ("findings", Some(Raw::word(severity.as_str())), text.as_str())
                 }
             };
             lines.push(LineView { class: Raw::word(class), mark, text: text.to_owned(), y });

@@ -3,7 +3,7 @@
 use rancher_topology::Severity;
 
 use super::layout::{bold, plain, widest};
-use super::rows::{Row, severity_name};
+use super::rows::Row;
 use super::words::counted;
 
 pub(super) const NAME_HEIGHT: usize = 15;
@@ -49,7 +49,7 @@ impl Label {
             lines.push((LineKind::Backup, format!("backup {schedule}")));
         }
         if let Some((severity, count)) = row.worst {
-            lines.push((LineKind::Findings(severity), counted(count, severity_name(severity))));
+            lines.push((LineKind::Findings(severity), counted(count, severity.as_str())));
         }
         Self { name: wrapped(&row.name), lines }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::topology::InstanceId;
 
@@ -10,7 +11,7 @@ use super::rows::Subject;
 /// The latest answers of the nodes.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Live {
+pub(crate) struct Live {
     /// By the names of the container and the node. The state of any other instance is unknown.
     pub instances: BTreeMap<(String, String), Health>,
     /// Problems that concern a whole node or the connection.
@@ -20,7 +21,7 @@ pub struct Live {
 /// The state of one container, host process or job.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Health {
+pub(crate) struct Health {
     /// `None` for a job that has not ended.
     pub is_healthy: Option<bool>,
     /// The text of `status`.
@@ -70,7 +71,7 @@ impl<'l> Tally<'l> {
 
     pub(super) fn version(&self) -> String {
         match self.versions.len() {
-            0..=2 => self.versions.iter().copied().collect::<Vec<_>>().join(", "),
+            0..=2 => self.versions.iter().copied().join(", "),
             count => format!("{count} versions"),
         }
     }

@@ -25,8 +25,8 @@ use std::collections::BTreeMap;
 use rancher_topology::Topology;
 use rancher_topology::lint::Report;
 
-pub use live::{Health, Live};
-pub use page::{Page, Served};
+pub(crate) use live::{Health, Live};
+pub(crate) use page::{Page, Served};
 
 use super::{Context, RenderError, Rendering};
 use crate::answers::Analysis;

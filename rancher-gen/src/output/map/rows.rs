@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 use ipnet::IpNet;
+use itertools::Itertools as _;
 use rancher_topology::document::{LoadBalancerKind, Provider};
 use rancher_topology::failure::Simulation;
 use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::lint::Report;
 use rancher_topology::policy::Member;
 use rancher_topology::topology::{
-    Backup, DatabaseId, ExternalId, LoadBalancerId, MeshId, NodeId, PoolId, RouteAction, ServiceId, SubnetId,
+    Backup, DatabaseId, ExternalId, LoadBalancerId, MeshId, NodeId, PoolId, RouteAction, Runtime, ServiceId,
+    SubnetId,
 };
 use rancher_topology::{Severity, Span, Topology};
 
@@ -191,14 +193,6 @@ impl Row {
     }
 }
 
-pub(super) const fn severity_name(severity: Severity) -> &'static str {
-    match severity {
-        Severity::Error => "error",
-        Severity::Warning => "warning",
-        Severity::Note => "note",
-    }
-}
-
 /// Returns the subnets in which AWS runs a load balancer or a database.
 pub(super) fn subnets(topology: &Topology, subject: Subject) -> &[SubnetId] {
     match subject {
@@ -236,14 +230,12 @@ fn detail(topology: &Topology, subject: Subject, ranges: &[IpNet]) -> String {
             (None, kind) => format!("{} load balancer", kind.as_str()),
         },
         Subject::Service(id) if topology[id].is_in_pods() => "pods".to_owned(),
-        Subject::Service(id) if topology[id].is_job() && topology[id].process.is_some() => {
+        Subject::Service(id) if topology[id].is_job() && topology[id].process().is_some() => {
             "command on the node".to_owned()
         }
-        Subject::Service(id) => only_for(topology, id).unwrap_or_else(|| {
-            topology[id]
-                .process
-                .as_ref()
-                .map_or_else(|| short_image(&topology[id].image), |own| own.unit.clone())
+        Subject::Service(id) => only_for(topology, id).unwrap_or_else(|| match &topology[id].runtime {
+            Runtime::Container(container) => short_image(&container.image),
+            Runtime::Process(process) => process.unit.clone(),
         }),
         Subject::Mesh(id) => format!("tunnels for {}", topology[topology[id].carries].name),
         Subject::Database(id) => topology[id].engine.to_string(),
@@ -262,7 +254,7 @@ fn only_for(topology: &Topology, service: ServiceId) -> Option<String> {
     }
     let clients = rules.iter().flat_map(|(_, rule)| &rule.settings.clients);
     let names: BTreeSet<&str> = clients.map(|client| client.name.as_str()).collect();
-    Some(format!("only for {}", names.into_iter().collect::<Vec<_>>().join(", ")))
+    Some(format!("only for {}", names.into_iter().join(", ")))
 }
 
 /// Returns an image without its registry and digest.

@@ -76,7 +76,7 @@ impl Output for Rancher {
             database_user: rancher.database_user.to_string(),
             ports: rancher.ports(topology).into_iter().map(|(name, port)| (Raw::word(name), port)).collect(),
             address: Raw::number(topology[node].address),
-            image: topology[rancher.cluster_manager].image.clone(),
+            image: topology[rancher.cluster_manager].image().map_or_default(str::to_owned),
         };
         let folder = format!("nodes/{}/rancher", topology[node].name);
         for file in ["server.conf", "agent.conf", "secrets.conf.example"] {

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use rancher_topology::document::Naming;
-use rancher_topology::topology::Rancher1;
 use rancher_topology::topology::{
-    EnvironmentValue, Probe, Service, ServiceId, StartedBy, StarterId, Topology, TrafficTarget,
+    EnvironmentValue, Probe, Rancher1, Service, ServiceId, StartedBy, StarterId, Topology, TrafficTarget,
 };
 use serde::Serialize;
 
@@ -97,7 +97,8 @@ fn rows(
     let mut own = Vec::new();
     for id in &started {
         let service = &topology[*id];
-        let is_balancer = service.image.split([':', '@']).next() == Some(AGENT_INSTANCE);
+        let is_balancer =
+            service.image().and_then(|image| image.split([':', '@']).next()) == Some(AGENT_INSTANCE);
         let mut row =
             if is_balancer { balancer(topology, rancher, service)? } else { container(topology, *id, out)? };
         if started.iter().any(|other| other != id && topology[*other].role == service.role) {
@@ -200,7 +201,7 @@ fn balancer(topology: &Topology, rancher: &Rancher1, service: &Service) -> Resul
     label("proxy-protocol.ports", proxied.join(","));
     if as_tcp.is_empty() && links.len() > 1 {
         for link in &links {
-            let all = published.iter().map(|port| format!("{port}={target}")).collect::<Vec<_>>().join(",");
+            let all = published.iter().map(|port| format!("{port}={target}")).join(",");
             let is_main = main.is_some_and(|traffic| traffic.word.as_str() == link);
             label(&format!("target.{link}"), if is_main { all } else { PROXIED.to_owned() });
         }
@@ -245,7 +246,7 @@ fn container(topology: &Topology, id: ServiceId, out: &mut Rendering) -> Result<
     }
     Ok(Row {
         key: service.role.to_string(),
-        image: service.image.clone(),
+        image: service.image().map_or_default(str::to_owned),
         command: first.map_or_default(|first| topology.command_of(first)),
         ports: service.publish.iter().map(ToString::to_string).collect(),
         links: links(topology, service),
@@ -322,7 +323,7 @@ fn health(service: &Service) -> Option<Health> {
     let health = service.health.as_ref()?;
     let (port, request) = match &health.probe {
         Probe::Tcp { port } => (*port, String::new()),
-        Probe::Http { port, path } => (*port, format!("GET {path} HTTP/1.0")),
+        Probe::Http { port, path, .. } => (*port, format!("GET {path} HTTP/1.0")),
         // The resolver rejects commands for these services.
         Probe::Command { .. } => return None,
     };

@@ -76,8 +76,7 @@ pub(super) fn render(
     for instance in topology.jobs_on(node) {
         let service = &topology[topology[instance].service];
         let path = format!("{folder}/systemd/{}{}", Job::UNIT_PREFIX, service.name);
-        let process =
-            service.process.as_ref().map(|own| process::unit(topology, instance, own, &[], version));
+        let process = service.process().map(|own| process::unit(topology, instance, own, &[], version));
         let process = process.transpose()?;
         let view = Unit {
             node: &topology[node].name,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rancher_topology::document::OnChange;
-use rancher_topology::rollout::planning::member_scripts;
+use rancher_topology::product::member_scripts;
 use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, Topology};
 use serde::Serialize;
 
@@ -61,7 +61,7 @@ pub(super) fn unit<'t>(
 ) -> Result<Unit<'t>, Unquotable> {
     let node = topology[instance].node;
     let service_of = |one: InstanceId| &topology[topology[one].service];
-    let unit_of = |one: InstanceId| match &service_of(one).process {
+    let unit_of = |one: InstanceId| match service_of(one).process() {
         Some(_) if service_of(one).is_job() => None,
         Some(process) => Some(process.unit.clone()),
         None => stacks.iter().find(|stack| stack.instances.contains(&one)).map(Stack::unit),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Sandbox, Topology};
 
 use crate::output::{RenderError, Rendering};
@@ -50,8 +50,8 @@ pub(crate) fn sandbox(topology: &Topology, instance: InstanceId) -> Vec<String> 
     let service = &topology[id];
     // `stored_data` has the folders of the product, and leaves out the disposable ones.
     let mut writable = BTreeSet::from_iter(stored_data(topology, id));
-    writable.extend(service.process.iter().flat_map(|process| &process.data).map(String::as_str));
-    match service.process.as_ref().map(|process| process.unit.as_str()) {
+    writable.extend(service.process().into_iter().flat_map(|process| &process.data).map(String::as_str));
+    match service.process().map(|process| process.unit.as_str()) {
         // Its start creates the placeholders of certificates.
         Some("haproxy.service") => _ = writable.insert("/etc/haproxy"),
         // Debian's layout has the settings of PostgreSQL there, which Patroni writes.

@@ -5,8 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
-use rancher_topology::topology::{EnvironmentValue, NodeId, Service};
+use rancher_topology::topology::{EnvironmentValue, NodeId, Probe, Service};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -33,8 +34,9 @@ impl Digests {
     /// `files` has the name and the text of each `.tf` file.
     pub(super) fn new(topology: &Topology, files: &[(&str, &str)]) -> Self {
         let of_file = |(name, text): &(&str, &str)| {
-            let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-            ((*name).to_owned(), short(&lines.collect::<Vec<_>>().join("\n")))
+            let mut lines =
+                text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+            ((*name).to_owned(), short(&lines.join("\n")))
         };
         let services: BTreeMap<_, _> =
             topology.service_ids().map(|id| (id, of_service(&topology[id]))).collect();
@@ -71,12 +73,19 @@ fn of_service(service: &Service) -> String {
     });
     let files = service.files.iter().map(|file| json!([file.path, file.contents()]));
     let texts: Vec<_> = variables.chain(files).collect();
-    short(&json!([service.name, service.image, service.command, service.volumes, texts, settings(service)]))
+    short(&json!([
+        service.name,
+        service.image().unwrap_or_default(),
+        service.command,
+        service.volumes,
+        texts,
+        settings(service)
+    ]))
 }
 
 /// Leaves out the hosts and the derived ports, which another node can change.
 fn settings(service: &Service) -> Value {
-    let Service { user, options, health, job, process, .. } = service;
+    let Service { user, options, health, job, .. } = service;
     let stated = options.stated().into_iter().filter(|(key, _)| *key != "extra-hosts");
     let stated: Vec<_> = stated.map(|(key, value)| (key, value.into_words())).collect();
     let secrets: Vec<_> =
@@ -85,13 +94,29 @@ fn settings(service: &Service) -> Value {
     publish.retain(|port| service.derived_ports.iter().all(|derived| derived.value != *port));
     let health = health.as_ref().map(|own| {
         let times = (*own.interval, *own.timeout, own.start_period);
-        json!([format!("{:?}", own.probe), own.tls, own.host, times, *own.unhealthy, *own.healthy])
+        json!([
+            probe(&own.probe),
+            own.probe.uses_tls(),
+            own.probe.host(),
+            times,
+            *own.unhealthy,
+            *own.healthy
+        ])
     });
     let job = job.as_ref().map(|own| json!([own.schedule, *own.time_limit]));
-    let process = process.as_ref().map(|own| json!([own.unit, own.packages, *own.on_change, own.data]));
+    let process = service.process().map(|own| json!([own.unit, own.packages, *own.on_change, own.data]));
     let names = (&options.container_name, &options.aliases, &options.addresses);
     let others = (options.volume_owner.as_deref(), options.restart_limit, options.without_health_check);
     json!([user, stated, secrets, names, others, publish, health, job, process, service.privileged])
+}
+
+/// Rendered folders store the digests, so these texts must never change.
+fn probe(probe: &Probe) -> String {
+    match probe {
+        Probe::Tcp { port } => format!("Tcp {{ port: {port} }}"),
+        Probe::Http { port, path, .. } => format!("Http {{ port: {port}, path: {path:?} }}"),
+        Probe::Command { arguments } => format!("Command {{ arguments: {arguments:?} }}"),
+    }
 }
 
 fn short(value: &impl ToString) -> String {

@@ -18,7 +18,7 @@ use serde::Serialize;
 use super::database_clients::Clients;
 use super::digests::{self, Digests};
 use super::label::label;
-use crate::output::{Context, RenderError, Rendering, ansible, compose, has_ending, install};
+use crate::output::{Context, RenderError, Rendering, ansible, compose, has_ending, install, needs_deploy};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 use crate::tree::Mode;
@@ -182,7 +182,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     files.push(("terraform/setup.tf", &bare));
     let digests = Digests::new(topology, &files);
     view.resources = files.iter().flat_map(|(_, text)| resources(text)).collect::<Result<_, _>>()?;
-    (view.nodes, view.needs_deploy) = (nodes.collect(), rollout::needs_deploy(topology));
+    (view.nodes, view.needs_deploy) = (nodes.collect(), needs_deploy(topology));
     out.template(cx, "terraform/setup.tf", "setup/setup.tf.j2", &view)?;
     out.file(digests::PATH, format!("{:#}\n", serde_json::json!(digests)), Mode::Plain)?;
     out.file("terraform/setup.sh", script, Mode::Executable)?;

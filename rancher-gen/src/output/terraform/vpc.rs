@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::policy::Member;
 use rancher_topology::topology::{PoolId, partition};
@@ -73,7 +74,7 @@ fn addresses(topology: &Topology) -> String {
     if topology.network.id.is_none() {
         return "aws_ec2_subnet_cidr_reservation.nodes".to_owned();
     }
-    topology.pools.iter().map(|pool| address("aws_instance", &pool.name, None)).collect::<Vec<_>>().join(", ")
+    topology.pools.iter().map(|pool| address("aws_instance", &pool.name, None)).join(", ")
 }
 
 /// ECR has another prefix in China. Source: AWS CDK, the tests of `InterfaceVpcEndpointAwsService`.

@@ -1,7 +1,8 @@
 //! The connection tracking matches `-m state` and `-m conntrack` (`net/netfilter/xt_conntrack.c`).
 
 use rancher_topology::netfilter::Condition;
-use rancher_topology::packet::{Family, Field, Intervals, State};
+use rancher_topology::packet::{Family, Field, State};
+use rancher_topology::scalar::Intervals;
 
 use super::matches::{protocol_is, signed};
 use super::options::Given;

@@ -1,7 +1,8 @@
 //! The conditions of a rule, from its options.
 
-use rancher_topology::netfilter::{AddressKind, Condition, Counted, FrameKind, InterfacePattern, Memory};
-use rancher_topology::packet::{Family, Field, Intervals, number};
+use rancher_topology::netfilter::{AddressKind, Condition, Counted, FrameKind, Memory};
+use rancher_topology::packet::{Family, Field, number};
+use rancher_topology::scalar::{InterfacePattern, Intervals};
 
 use super::options::{Given, Options};
 use super::{conntrack, values};

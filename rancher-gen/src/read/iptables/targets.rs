@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use itertools::Itertools as _;
 use rancher_topology::netfilter::{Target, TranslatedTo, Translation};
 use rancher_topology::packet::Field;
 
@@ -223,11 +224,11 @@ fn translate(
     let is_random = may_be_icmp && given.iter().any(|given| given.name.starts_with("--random"));
     let is_one = !matches!(&address, Some(TranslatedTo::Addresses(first, last)) if first != last)
         && ports.is_none_or(|(first, last)| first == last);
-    let words = given.iter().filter_map(|given| match given.value() {
+    let mut words = given.iter().filter_map(|given| match given.value() {
         None => Some(given.to_string()),
         Some(to) => to.split_once('/').map(|(_, first)| format!("from {first}")),
     });
-    let choice = if is_one && !is_random { String::new() } else { words.collect::<Vec<_>>().join(" ") };
+    let choice = if is_one && !is_random { String::new() } else { words.join(" ") };
     Target::Translate(Translation { address, ports, choice })
 }
 

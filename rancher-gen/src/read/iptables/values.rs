@@ -4,7 +4,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use rancher_topology::netfilter::Condition;
-use rancher_topology::packet::{Family, Field, Intervals, number};
+use rancher_topology::packet::{Family, Field, number};
+use rancher_topology::scalar::Intervals;
 
 use super::protocols;
 use crate::read::service_names;

@@ -2,8 +2,8 @@
 
 use ipnet::IpNet;
 use rancher_topology::audit::{LiveGroup, LivePeer, LiveRule, all_ports};
-use rancher_topology::packet::Intervals;
 use rancher_topology::policy::Direction;
+use rancher_topology::scalar::Intervals;
 use serde_json::Value;
 
 use super::Reader;

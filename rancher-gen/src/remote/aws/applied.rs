@@ -29,6 +29,7 @@ pub(super) struct Applied {
 pub(super) struct Deployment {
     /// The name of the topology. The Terraform of version 0.1.1 does not state it.
     pub(super) topology: Option<String>,
+    environment: Option<String>,
     pub(super) region: String,
     pub(super) bucket: String,
     pub(super) nodes: Vec<Node>,
@@ -64,6 +65,60 @@ pub(super) struct LoadBalancer {
     pub(super) target_group_arns: BTreeMap<String, String>,
 }
 
+/// The answer of `terraform state pull`.
+#[derive(Deserialize)]
+struct State {
+    #[serde(default)]
+    outputs: Outputs,
+    resources: Option<Vec<Resource>>,
+}
+
+/// The answer of `terraform output -json`.
+#[derive(Default, Deserialize)]
+struct Outputs {
+    deployment: Option<Output<Deployment>>,
+    environment: Option<Output<String>>,
+    load_balancers: Option<Output<BTreeMap<String, LoadBalancer>>>,
+    nodes: Option<Output<BTreeMap<String, NodeOutput>>>,
+}
+
+#[derive(Deserialize)]
+struct Output<T> {
+    value: Option<T>,
+}
+
+#[derive(Deserialize)]
+struct NodeOutput {
+    private: Option<String>,
+    id: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Resource {
+    #[serde(rename = "type")]
+    kind: String,
+    mode: String,
+    module: Option<String>,
+    /// Their attributes depend on the type.
+    #[serde(default)]
+    instances: Vec<Value>,
+}
+
+/// An `aws_instance` with a name as its key, as the rendered files have them.
+#[derive(Deserialize)]
+struct Instance {
+    #[serde(rename = "index_key")]
+    _name: String,
+    deposed: Option<String>,
+    attributes: InstanceAttributes,
+}
+
+#[derive(Deserialize)]
+struct InstanceAttributes {
+    private_ip: Ipv4Addr,
+    id: String,
+}
+
 impl Applied {
     /// Asks Terraform, or else OpenTofu, for the state of a folder.
     pub(super) fn of_folder(folder: &Path) -> Result<Self, String> {
@@ -94,34 +149,49 @@ impl Applied {
         }
         let all: Value =
             serde_json::from_slice(text).map_err(|error| format!("this is not JSON: {error}"))?;
-        let outputs = all.get("outputs").unwrap_or(&all);
         let unreadable = |error| format!("the outputs do not come from the rendered Terraform: {error}");
-        let deployment = if all.get("digests").is_some() { &all } else { &outputs["deployment"]["value"] };
-        let environment = outputs["environment"]["value"].as_str().or(deployment["environment"].as_str());
-        let environment = environment.map(str::to_owned);
-        let deployment = Option::<Deployment>::deserialize(deployment).map_err(unreadable)?;
-        let load_balancers = Option::deserialize(&outputs["load_balancers"]["value"]).map_err(unreadable)?;
-        let pair =
-            |address: &Value, id: &Value| Some((address.as_str()?.parse().ok()?, id.as_str()?.to_owned()));
-        let instances = match (all["resources"].as_array(), &deployment) {
+        let State { outputs, resources } = if all.get("outputs").is_some() || all.get("resources").is_some() {
+            State::deserialize(&all).map_err(unreadable)?
+        } else if all.get("digests").is_some() {
+            let deployment = Some(Output { value: Some(Deployment::deserialize(&all).map_err(unreadable)?) });
+            State { outputs: Outputs { deployment, ..Outputs::default() }, resources: None }
+        } else {
+            State { outputs: Outputs::deserialize(&all).map_err(unreadable)?, resources: None }
+        };
+        let deployment = value(outputs.deployment);
+        let environment = value(outputs.environment).or_else(|| deployment.as_ref()?.environment.clone());
+        let load_balancers = value(outputs.load_balancers);
+        let instances = match (resources, &deployment) {
             // `apply -target` does not update the outputs.
-            (Some(resources), _) => (resources.iter())
-                .filter(|one| {
-                    one["type"] == "aws_instance" && one["mode"] == "managed" && one["module"].is_null()
-                })
-                .flat_map(|one| one["instances"].as_array().into_iter().flatten())
-                .filter(|one| one["deposed"].is_null() && one["index_key"].is_string())
-                .filter_map(|one| pair(&one["attributes"]["private_ip"], &one["attributes"]["id"]))
+            (Some(resources), _) => instances_in(resources),
+            (None, Some(deployment)) => (deployment.nodes.iter())
+                .filter_map(|node| Some((node.address, deployment.instances.get(&node.name)?.clone())))
                 .collect(),
-            (None, Some(own)) => (own.nodes.iter())
-                .filter_map(|node| Some((node.address, own.instances.get(&node.name)?.clone())))
-                .collect(),
-            (None, None) => (outputs["nodes"]["value"].as_object().into_iter().flatten())
-                .filter_map(|(_, node)| pair(&node["private"], &node["id"]))
+            (None, None) => value(outputs.nodes)
+                .unwrap_or_default()
+                .into_values()
+                .filter_map(|node| Some((node.private?.parse().ok()?, node.id?)))
                 .collect(),
         };
         Ok(Self { deployment, environment, load_balancers: load_balancers.unwrap_or_default(), instances })
     }
+}
+
+fn value<T>(output: Option<Output<T>>) -> Option<T> {
+    output?.value
+}
+
+/// Returns the ids of the nodes' instances. The user's own instances can have another form.
+fn instances_in(resources: Vec<Resource>) -> BTreeMap<Ipv4Addr, String> {
+    let are_nodes = |resource: &Resource| {
+        resource.kind == "aws_instance" && resource.mode == "managed" && resource.module.is_none()
+    };
+    let instances = resources.into_iter().filter(are_nodes).flat_map(|resource| resource.instances);
+    instances
+        .filter_map(|instance| Instance::deserialize(instance).ok())
+        .filter(|instance| instance.deposed.is_none())
+        .map(|instance| (instance.attributes.private_ip, instance.attributes.id))
+        .collect()
 }
 
 /// Returns the digest of a node's bundle, as `setup.tf` computes it.

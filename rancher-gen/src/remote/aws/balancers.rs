@@ -8,10 +8,10 @@ use rancher_topology::Topology;
 use rancher_topology::flow::{PortOwner, bindings_at};
 use rancher_topology::scalar::ListenerPort;
 use rancher_topology::topology::{LoadBalancer, NodeId, TargetGroup};
-use serde_json::Value;
 
 use super::applied::{Applied, Deployment};
 use super::cli::Cli;
+use super::target_health::{ClassicHealth, State, TargetGroupHealth};
 use crate::remote::{Host, locked, on_all};
 
 pub(crate) struct AwsBalancers {
@@ -42,15 +42,6 @@ enum Role {
     Serves,
     /// An `active-passive` service answers. A passive member fails the health check on purpose.
     MayBePassive,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum State {
-    Serving,
-    Draining,
-    /// It is registered, and the health check has no result yet.
-    Starting,
-    Failing,
 }
 
 /// The targets that have to pass the health check when they return.
@@ -249,29 +240,12 @@ impl AwsBalancers {
 
     /// Returns the state of each registered instance.
     fn states(&self, group: &Group) -> Result<BTreeMap<String, State>, String> {
-        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let Some(arn) = &group.arn else {
-            let answer: Value =
-                self.cli.ask(&["elb", "describe-instance-health", "--load-balancer-name", &group.name])?;
-            let state = |one: &Value| match one["State"].as_str() {
-                // Only this text tells a draining instance from a serving one.
-                Some("InService") if text(&one["Description"]).contains("deregistration") => State::Draining,
-                Some("InService") => State::Serving,
-                _ if one["ReasonCode"] == "ELB" => State::Starting,
-                _ => State::Failing,
-            };
-            let all = answer["InstanceStates"].as_array().into_iter().flatten();
-            return Ok(all.map(|one| (text(&one["InstanceId"]), state(one))).collect());
+            let words = ["elb", "describe-instance-health", "--load-balancer-name", &group.name];
+            return self.cli.ask(&words).map(ClassicHealth::states);
         };
-        let answer: Value = self.cli.ask(&["elbv2", "describe-target-health", "--target-group-arn", arn])?;
-        let state = |one: &Value| match one["TargetHealth"]["State"].as_str() {
-            Some("healthy") => State::Serving,
-            Some("draining" | "unhealthy.draining") => State::Draining,
-            Some("initial") => State::Starting,
-            _ => State::Failing,
-        };
-        let all = answer["TargetHealthDescriptions"].as_array().into_iter().flatten();
-        Ok(all.map(|one| (text(&one["Target"]["Id"]), state(one))).collect())
+        let words = ["elbv2", "describe-target-health", "--target-group-arn", arn];
+        self.cli.ask(&words).map(TargetGroupHealth::states)
     }
 }
 

@@ -48,6 +48,31 @@ struct Invocation {
     standard_output_content: Option<String>,
 }
 
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct KnownInstances {
+    instance_information_list: Vec<InstanceInformation>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct InstanceInformation {
+    instance_id: String,
+    ping_status: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct SentCommand {
+    command: CommandInformation,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct CommandInformation {
+    command_id: String,
+}
+
 impl Commands {
     pub(super) fn new(cli: Arc<dyn Cli>, region: &str, bucket: &str, notify: Arc<Notify>) -> Self {
         Self {
@@ -110,12 +135,11 @@ impl Commands {
         let mut all = BTreeMap::new();
         for some in instances.chunks(50) {
             let only = json!([{"Key": "InstanceIds", "Values": some}]).to_string();
-            let answer: serde_json::Value =
+            let answer: KnownInstances =
                 self.cli.ask(&["ssm", "describe-instance-information", "--filters", &only])?;
-            let known = answer["InstanceInformationList"].as_array().into_iter().flatten();
-            all.extend(known.filter_map(|one| {
-                Some((one["InstanceId"].as_str()?.to_owned(), one["PingStatus"] == "Online"))
-            }));
+            for instance in answer.instance_information_list {
+                all.insert(instance.instance_id, instance.ping_status == "Online");
+            }
         }
         Ok(all)
     }
@@ -133,14 +157,14 @@ impl Commands {
             "--timeout-seconds",
             "120",
         ]);
-        let sent: serde_json::Value = self.cli.ask(&words).map_err(|error| {
+        let sent: SentCommand = self.cli.ask(&words).map_err(|error| {
             if error.contains("InvalidInstanceId") {
                 format!("{instance} is not connected to Systems Manager. It has to run, and needs HTTPS to the internet")
             } else {
                 error
             }
         })?;
-        let id = sent["Command"]["CommandId"].as_str().ok_or("`aws ssm send-command` named no command")?;
+        let id = &sent.command.command_id;
         let (mut waited, mut next_ping, mut failures) = (Duration::ZERO, PING, 0);
         loop {
             let pause = (Duration::from_millis(500) + waited / 4).min(Duration::from_secs(5));

@@ -10,6 +10,7 @@ mod commands;
 mod published;
 mod release;
 mod systems_manager;
+mod target_health;
 #[cfg(test)]
 mod tests;
 
@@ -28,7 +29,6 @@ use cli::{Cli, Program};
 pub(crate) use balancers::{AwsBalancers, MustPass};
 pub(crate) use systems_manager::SystemsManager;
 
-#[doc(hidden)]
 impl Access {
     fn applied(&self, topology: &Topology, notify: &Notify) -> Result<Applied, String> {
         let applied = self.read(topology, notify)?;

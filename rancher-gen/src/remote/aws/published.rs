@@ -3,16 +3,39 @@
 use std::sync::Arc;
 
 use rancher_topology::Topology;
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 
 use super::applied::Applied;
 use super::cli::Cli;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct TaggedResources {
+    resource_tag_mapping_list: Vec<TaggedResource>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct TaggedResource {
+    #[serde(rename = "ResourceARN")]
+    arn: String,
+    #[serde(default)]
+    tags: Vec<Tag>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Tag {
+    key: String,
+    value: String,
+}
 
 /// The bucket's name has a random part, so its tags lead to it. Other buckets can have them too, and so can deleted ones.
 pub(super) fn find(cli: &Arc<dyn Cli>, topology: &Topology) -> Result<Applied, String> {
     let environment = topology.environment.as_deref();
     let tags = json!([{"Key": "Topology", "Values": [topology.name]}]).to_string();
-    let answer: Value = cli.ask(&[
+    let answer: TaggedResources = cli.ask(&[
         "resourcegroupstaggingapi",
         "get-resources",
         "--resource-type-filters",
@@ -20,12 +43,12 @@ pub(super) fn find(cli: &Arc<dyn Cli>, topology: &Topology) -> Result<Applied, S
         "--tag-filters",
         &tags,
     ])?;
-    let fits = |one: &&Value| {
-        let mut tags = one["Tags"].as_array().into_iter().flatten();
-        environment.is_none_or(|name| tags.any(|tag| tag["Key"] == "Environment" && tag["Value"] == name))
+    let fits = |bucket: &&TaggedResource| {
+        environment
+            .is_none_or(|name| bucket.tags.iter().any(|tag| tag.key == "Environment" && tag.value == name))
     };
-    let all = answer["ResourceTagMappingList"].as_array().into_iter().flatten().filter(fits);
-    let buckets = all.filter_map(|one| one["ResourceARN"].as_str()?.rsplit(':').next());
+    let fitting = answer.resource_tag_mapping_list.iter().filter(fits);
+    let buckets = fitting.filter_map(|bucket| bucket.arn.rsplit(':').next());
     let (mut found, mut problem) = (Vec::new(), None);
     for bucket in buckets {
         let url = format!("s3://{bucket}/nodes/applied");

@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
@@ -62,6 +63,6 @@ pub(super) fn settings(deployment: &Deployment, topology: &Topology, node: NodeI
         topology[node].address,
         quoted(&deployment.bucket),
         quoted(&deployment.secrets_path),
-        quoted(&secrets.iter().map(Name::as_str).collect::<Vec<_>>().join(" ")),
+        quoted(&secrets.iter().map(Name::as_str).join(" ")),
     )
 }

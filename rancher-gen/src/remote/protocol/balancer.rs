@@ -2,6 +2,7 @@
 
 use std::net::Ipv4Addr;
 
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use super::{Invocation, NodeRequest, Remarks};
@@ -61,5 +62,5 @@ impl NodeRequest for FollowSwitches {
 }
 
 fn joined(addresses: &[Ipv4Addr]) -> String {
-    addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+    addresses.iter().join(",")
 }

@@ -1,5 +1,6 @@
 //! The reasons why a request does not succeed.
 
+use itertools::Itertools as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -82,8 +83,8 @@ impl Problem {
 
 /// Returns the `result` line of a script that has succeeded.
 pub(in crate::remote) fn read_result(output: &Output) -> Result<Value, Problem> {
-    let lines = output.stderr.lines().map(|line| line.trim_prefix("install.sh: "));
-    let message = lines.collect::<Vec<_>>().join("\n");
+    let mut lines = output.stderr.lines().map(|line| line.trim_prefix("install.sh: "));
+    let message = lines.join("\n");
     let last_line = output.stdout.lines().next_back().unwrap_or_default();
     let Some(json) = last_line.strip_prefix("result ") else {
         return Err(Problem::failed(if message.is_empty() {

@@ -1,5 +1,6 @@
 //! The requests that change the installed version of a node.
 
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use super::kubernetes::ServerStart;
@@ -102,14 +103,14 @@ impl NodeRequest for RunBeside {
     type Reply = BesideReport;
 
     fn invocation(&self) -> Invocation<'_> {
-        let words = self.steps.iter().map(|step| match step {
+        let mut words = self.steps.iter().map(|step| match step {
             BesideStep::Start => "start",
             BesideStep::Observe => "observe",
             BesideStep::Serve => "serve",
             BesideStep::Confirm => "confirm",
             BesideStep::Withdraw => "withdraw",
         });
-        let steps = words.collect::<Vec<_>>().join(",");
+        let steps = words.join(",");
         let mut invocation = Invocation::locked(&["--beside", &steps, &self.containers.join(",")]);
         if self.steps.contains(&BesideStep::Start) {
             invocation.repeat("--twice", &self.starting_twice);

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use rancher_topology::Topology;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -211,11 +210,6 @@ impl Health {
 
     pub(crate) fn all_are_healthy(&self) -> bool {
         self.unhealthy().next().is_none()
-    }
-
-    /// Returns true if an instance of a service is healthy.
-    pub(crate) fn runs(&self, topology: &Topology, service: &str) -> bool {
-        self.healthy().any(|name| topology.service_name_of(name) == service)
     }
 }
 

@@ -5,6 +5,7 @@ use std::fmt;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use itertools::Itertools as _;
 
 use crate::scalar::ListenerPort;
 
@@ -291,9 +292,7 @@ impl fmt::Display for Value {
             Self::Cidr(net) => net.fmt(f),
             Self::Default => f.write_str("the product's own"),
             Self::All(items) if items.is_empty() => f.write_str("none"),
-            Self::All(items) => {
-                f.write_str(&items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
-            }
+            Self::All(items) => f.write_str(&items.iter().join(", ")),
         }
     }
 }

@@ -1,8 +1,10 @@
 //! Stored data that a topology change leaves behind, and how to keep it.
 
 use crate::Topology;
-use crate::change::{DataChange, DataRisk, ImageMismatch, MismatchKind};
+use crate::change::{DataChange, DataRisk};
+use crate::product::{ImageMismatch, MismatchKind};
 use crate::topology::NodeId;
+use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,6 +20,7 @@ pub struct Data {
     pub message: String,
 }
 
+/// Describes each change in words.
 pub fn all(old: &Topology, new: &Topology, changes: &[DataChange]) -> Vec<Data> {
     changes.iter().map(|change| one(old, new, change)).collect()
 }
@@ -123,5 +126,5 @@ pub fn place(path: &str) -> String {
 }
 
 fn names(topology: &Topology, nodes: &[NodeId]) -> String {
-    nodes.iter().map(|node| topology[*node].name.as_str()).collect::<Vec<_>>().join(", ")
+    nodes.iter().map(|node| topology[*node].name.as_str()).join(", ")
 }

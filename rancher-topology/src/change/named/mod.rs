@@ -17,11 +17,12 @@ use crate::topology::{NodeId, Topology};
 /// A line of text, with an optional example.
 type Line = (String, Option<String>);
 
+/// The differences between two topologies, by name.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub struct NamedChanges {
     /// IPv4 traffic that only one topology allows; null if there are too many distinct endpoints to compare.
-    traffic: Option<Vec<Traffic>>,
+    pub traffic: Option<Vec<Traffic>>,
     /// Changes to IPv6 rules. A topology has no IPv6 addresses.
     over_ipv6: Vec<Value>,
     /// Changes to outbound rules that nothing enforces. They change no `traffic`.
@@ -50,14 +51,17 @@ pub struct NamedChanges {
     pub other_sections: Vec<(&'static str, Vec<String>)>,
 }
 
+/// Traffic that only one of the topologies allows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
-struct Traffic {
+pub struct Traffic {
     /// `newly admitted`, `newly refused`, `possibly newly admitted`, `possibly newly refused`.
-    kind: &'static str,
-    from: Vec<Parties>,
-    to: Vec<Parties>,
+    pub kind: &'static str,
+    /// The clients.
+    pub from: Vec<Parties>,
+    /// The servers.
+    pub to: Vec<Parties>,
     /// Ports and protocols: `2181/tcp`, `8000-8100/udp`, `icmp`, `other protocols`.
-    services: Vec<String>,
+    pub services: Vec<String>,
     /// The current or former listeners on these ports; empty if there are none, null if unknown.
     listening: Option<Vec<String>>,
     example: Packet,
@@ -65,11 +69,11 @@ struct Traffic {
 
 /// Endpoints that both topologies treat as one class.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
-struct Parties {
+pub struct Parties {
     /// The nodes, load balancer or database; `internet` for public addresses; empty for other addresses.
-    names: Vec<String>,
+    pub names: Vec<String>,
     /// Addresses, as networks.
-    addresses: Vec<String>,
+    pub addresses: Vec<String>,
     /// `stays`, `comes` or `goes`.
     life: &'static str,
 }

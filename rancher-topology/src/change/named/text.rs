@@ -2,14 +2,16 @@
 
 use std::fmt;
 
+use itertools::Itertools as _;
+
 use super::data::Data;
 use super::{Comparison, Line, Placement};
 use crate::change::{
     Changes, Ends, Example, Life, ListeningChange, Quorum, QuorumChange, TrafficChange, ValueChange,
 };
-use crate::netfilter::Kind;
 use crate::policy::ServiceRange;
 use crate::reach::names::names;
+use crate::scalar::DifferenceKind;
 
 /// The maximum number of names per list.
 const MOST: usize = 4;
@@ -42,7 +44,7 @@ impl fmt::Display for Changes {
 impl Comparison<'_> {
     pub(super) fn traffic_sections(&self) -> Vec<(&'static str, Vec<Line>)> {
         let mut sections = Vec::new();
-        for kind in Kind::ALL {
+        for kind in DifferenceKind::ALL {
             let changes = self.changes.traffic.iter().flatten().filter(|change| change.kind == kind);
             let lines = changes.map(|change| (self.traffic(change), Some(example(&change.example))));
             sections.push((traffic_title(kind), lines.collect()));
@@ -73,7 +75,7 @@ impl Comparison<'_> {
             Some(owners) if owners != ["itself"] => format!(", where {} listens", owners.join(", ")),
             _ => String::new(),
         };
-        let all = |ends: &[Ends]| ends.iter().map(|ends| self.ends(ends)).collect::<Vec<_>>().join("; ");
+        let all = |ends: &[Ends]| ends.iter().map(|ends| self.ends(ends)).join("; ");
         let ends = if change.from == change.to && change.from.len() == 1 {
             format!("between {}", all(&change.to))
         } else {
@@ -136,12 +138,12 @@ impl Comparison<'_> {
     }
 }
 
-const fn traffic_title(kind: Kind) -> &'static str {
+const fn traffic_title(kind: DifferenceKind) -> &'static str {
     match kind {
-        Kind::Admits => "traffic that is now allowed",
-        Kind::Refuses => "traffic that is now blocked",
-        Kind::MayAdmit => "traffic that may now be allowed",
-        Kind::MayRefuse => "traffic that may now be blocked",
+        DifferenceKind::Admits => "traffic that is now allowed",
+        DifferenceKind::Refuses => "traffic that is now blocked",
+        DifferenceKind::MayAdmit => "traffic that may now be allowed",
+        DifferenceKind::MayRefuse => "traffic that may now be blocked",
     }
 }
 

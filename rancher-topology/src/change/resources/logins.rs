@@ -15,7 +15,7 @@ impl Comparison<'_> {
     /// Reports the kept nodes that can be updated now, and that the playbook cannot reach after the apply.
     pub(super) fn logins(&mut self, policies: &[SecurityPolicy; 2]) {
         let (old, new) = (self.old, self.new);
-        if *new.deploy != Deploy::Ansible {
+        if *new.deploy != Deploy::Ssh {
             return;
         }
         let (was, is) = (Logins::of(old, &policies[0]), Logins::of(new, &policies[1]));
@@ -64,7 +64,7 @@ impl<'t> Logins<'t> {
             pools: topology.pool_ids().zip(host_policies(topology, policy)).map(ways).collect(),
             network: Endpoints::networks([IpNet::V4(topology.network.cidr)]),
             nodes: Endpoints::hosts(topology.nodes.iter().map(|node| node.address)),
-            bastion: topology.bastion().filter(|_| *topology.deploy == Deploy::Ansible),
+            bastion: topology.bastion().filter(|_| *topology.deploy == Deploy::Ssh),
         }
     }
 

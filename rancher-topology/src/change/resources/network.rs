@@ -1,5 +1,7 @@
 //! The network, its subnets, its gateway and its host names.
 
+use itertools::Itertools as _;
+
 use super::renames::removed;
 use super::{Cause, Comparison, Effect, Resource, Setting, changed, kept};
 use crate::topology::{HostName, HostTarget, SubnetId, Topology};
@@ -68,7 +70,7 @@ impl Comparison<'_> {
     /// Returns the cause for leaving old subnets.
     pub(super) fn other_subnets(&self, before: &[SubnetId], after: &[SubnetId]) -> Cause {
         let names = |topology: &Topology, ids: &[SubnetId]| {
-            ids.iter().map(|id| topology[*id].name.as_str()).collect::<Vec<_>>().join(", ")
+            ids.iter().map(|id| topology[*id].name.as_str()).join(", ")
         };
         self.loses_subnet(before).unwrap_or_else(|| {
             Cause::Changed(Setting::Subnets, names(self.old, before), names(self.new, after))

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 
 use super::load_balancers::resource;
 use super::{Cause, Comparison, Effect, Setting, kept};
@@ -68,9 +69,8 @@ impl Comparison<'_> {
         }
         self.add(&balancer, Effect::Endangered, unready);
         let moved = subnets.then(|| {
-            let [before, after] = [(old, was), (new, is)].map(|(topology, own)| {
-                own.subnets.iter().map(|id| topology[*id].name.as_str()).collect::<Vec<_>>().join(", ")
-            });
+            let [before, after] = [(old, was), (new, is)]
+                .map(|(topology, own)| own.subnets.iter().map(|id| topology[*id].name.as_str()).join(", "));
             Cause::Changed(Setting::Subnets, before, after)
         });
         let moved =
@@ -112,5 +112,5 @@ fn serving(topology: &Topology, port: u16) -> BTreeMap<Ipv4Addr, NodeId> {
 }
 
 fn names(topology: &Topology, group: &TargetGroup) -> String {
-    group.targets.iter().map(|node| topology[*node].name.as_str()).collect::<Vec<_>>().join(", ")
+    group.targets.iter().map(|node| topology[*node].name.as_str()).join(", ")
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::OnceLock;
 
+use itertools::Itertools as _;
 use serde::de;
 
 use super::Cut;
@@ -156,7 +157,7 @@ impl Mistake {
                     .here(format!("needs {}", list(&shown)))
                     .help(format!(
                         "write {}",
-                        keys.iter().map(|key| example(of, key)).collect::<Vec<_>>().join(", ")
+                        keys.iter().map(|key| example(of, key)).join(", ")
                     ))
             }
             // In nginx and other proxies, `allow` names the clients.
@@ -216,7 +217,7 @@ pub(crate) fn read_as<'k>(of: &'static str, written: &'k str) -> &'k str {
 }
 
 pub(super) fn list(words: &[&str]) -> String {
-    words.iter().map(|word| format!("`{word}`")).collect::<Vec<_>>().join(", ")
+    words.iter().map(|word| format!("`{word}`")).join(", ")
 }
 
 impl fmt::Display for Mistake {

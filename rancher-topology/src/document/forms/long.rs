@@ -2,6 +2,8 @@
 //!
 //! Source: Compose Specification, "ports" and "volumes", long syntax. `docker compose config` prints these forms.
 
+use itertools::Itertools as _;
+
 use super::Forms;
 use crate::document::decode::truth;
 use crate::document::source::{Kind, NodeId};
@@ -64,7 +66,7 @@ fn volume(forms: &Forms<'_>, item: NodeId) -> Option<String> {
         _ => None,
     };
     let label = forms.find(item, &["bind"]).and_then(|(_, bind)| forms.field(bind, "selinux"));
-    let modes = access.into_iter().chain(label).collect::<Vec<_>>().join(",");
+    let modes = access.into_iter().chain(label).join(",");
     let access = if modes.is_empty() { modes } else { format!(":{modes}") };
     // Docker creates a missing folder for the short form as well.
     let is_plain = |(_, bind): (usize, NodeId)| match forms.kind(bind) {

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use indexmap::IndexMap;
+use itertools::Itertools as _;
 
 use super::Comments;
 use super::value::Value;
@@ -49,7 +50,7 @@ pub(crate) fn one_line(value: &Value) -> String {
     match value {
         Value::Word(word) => word.clone(),
         Value::Text(text) | Value::OnlyItem(text) => scalar(text),
-        Value::List(items) => format!("[{}]", items.iter().map(one_line).collect::<Vec<_>>().join(", ")),
+        Value::List(items) => format!("[{}]", items.iter().map(one_line).join(", ")),
         Value::Map(entries) | Value::Anchor(_, entries) => {
             let entries: Vec<String> =
                 entries.iter().map(|(key, value)| one_line_entry(key, value)).collect();

@@ -45,7 +45,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let Some(stated) = &cx.document.network.service_network else { return };
     let containers = |node| {
         let own = topology.instances_on(node).iter().map(|instance| topology[*instance].service);
-        own.filter(|service| topology[*service].in_service_network).count()
+        own.filter(|service| topology[*service].network.has_service_network()).count()
     };
     let nodes = topology.pool_ids().flat_map(|pool| topology[pool].nodes.iter().copied());
     let Some((most, node)) = nodes.map(|node| (containers(node), node)).max_by_key(|(count, _)| *count)

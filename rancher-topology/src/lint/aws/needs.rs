@@ -54,7 +54,7 @@ pub(crate) fn of(cx: &Context<'_>, id: PoolId) -> Vec<Need> {
         (region.is_none() || region == topology.region()).then_some(endpoint)
     };
     for service in topology.services_on(id).into_iter().map(|own| &topology[own]) {
-        if let Some((region, _)) = ecr_repository(&service.image) {
+        if let Some((region, _)) = service.image().and_then(ecr_repository) {
             add("ECR", here(VpcEndpoint::Ecr, Some(region)), "to pull images", service.span);
             if let Some(s3) = here(VpcEndpoint::S3, Some(region)) {
                 add("S3", Some(s3), "for the layers of images in ECR", service.span);

@@ -2,8 +2,7 @@
 
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::lint::{Context, Findings, Found, Lint, inputs};
-use crate::product::{contains, written_volumes};
-use crate::topology::{Backup, Service};
+use crate::topology::{Backup, Service, contains, written_volumes};
 
 macro_rules! with_pattern {
     ($pattern:literal) => {

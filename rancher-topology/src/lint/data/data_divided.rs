@@ -6,7 +6,6 @@ use crate::diagnostic::Severity;
 use crate::document::{Product, Quorum};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{named_or_recognised, stored_data};
-use crate::scalar::Image;
 use crate::topology::{ServiceId, Topology};
 
 macro_rules! placed_on {
@@ -48,7 +47,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
 /// The official image of PostgreSQL has no variable for replication. Only a command or a mounted script could set it up.
 fn check_databases(cx: &Context<'_>, findings: &mut Findings) {
     for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
-        let is_plain = Image::of(&service.image).repository == "postgres"
+        let is_plain = service.image_reference().is_some_and(|image| image.repository == "postgres")
             && service.command.is_empty()
             && written.entrypoint.is_none()
             && service.files.is_empty()
@@ -77,7 +76,7 @@ fn check_workers(cx: &Context<'_>, findings: &mut Findings) {
         for (id, written) in topology.service_ids().zip(cx.document.services.values()) {
             let worker = &topology[id];
             let is_apart = !worker.placement.iter().any(|node| site.placement.contains(node));
-            if worker.has_domain || !worker.is_container() || worker.image != site.image || !is_apart {
+            if worker.has_domain || !worker.is_container() || worker.image() != site.image() || !is_apart {
                 continue;
             }
             for source in stored_data(topology, site_id) {
@@ -136,7 +135,7 @@ fn check_replicas(cx: &Context<'_>, findings: &mut Findings) {
 
 /// Returns whether the instances of a service may be members of a cluster, which each need their own data.
 ///
-/// A hint is enough here, because it only prevents a warning. `rollout::replicates` lets a deployment leave data
+/// A hint is enough here, because it only prevents a warning. `change::replicates` lets a deployment leave data
 /// behind, and so accepts only products that are known to copy it.
 fn may_be_cluster(topology: &Topology, id: ServiceId) -> bool {
     let service = &topology[id];

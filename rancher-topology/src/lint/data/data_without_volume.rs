@@ -3,8 +3,8 @@
 use super::missing_volumes;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Input, Lint};
-use crate::product::{DataFolder, Kept, Server, data_folders, named_or_recognised, written_volumes};
-use crate::topology::ServiceId;
+use crate::product::{DataFolder, Kept, Server, data_folders, named_or_recognised};
+use crate::topology::{ServiceId, written_volumes};
 
 pub(super) const LINT: Lint = Lint {
     id: "data-without-volume",

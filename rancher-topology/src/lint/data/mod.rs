@@ -21,9 +21,9 @@ use super::{Context, Family};
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
-use crate::product::{DataFolder, Kept, Needs, contains};
+use crate::product::{DataFolder, Kept, Needs};
 use crate::scalar::{FileOwner, Name};
-use crate::topology::{ServiceId, StartedBy};
+use crate::topology::{ServiceId, StartedBy, contains};
 
 /// Lints about stored data.
 pub const FAMILY: Family = Family {

@@ -2,8 +2,8 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::product::{named_or_recognised, writable_volumes};
-use crate::topology::{Service, ServiceId, Topology, TrafficTarget};
+use crate::product::named_or_recognised;
+use crate::topology::{Service, ServiceId, Topology, TrafficTarget, writable_volumes};
 
 /// The folders into which frameworks build their files.
 const BUILT_FOLDERS: [&str; 7] = ["assets", "build", "dist", "packs", "public", "static", "staticfiles"];
@@ -80,8 +80,7 @@ fn has_uploads(path: &str) -> bool {
 /// True if a web server reads the volume at the application's own path, as it has to for FastCGI.
 fn is_web_root(topology: &Topology, id: ServiceId, volume: &str, folder: &str) -> bool {
     let runs = |service: &Service, programs: &[&str]| {
-        let name = service.image.rsplit('/').next().and_then(|name| name.split([':', '@']).next());
-        name.is_some_and(|name| programs.contains(&name))
+        service.image_name().is_some_and(|name| programs.contains(&name))
     };
     let Some(node) = topology[id].placement.first() else { return false };
     if has_uploads(folder) || has_uploads(volume) || runs(&topology[id], &FILLING_IMAGES) {
@@ -112,7 +111,7 @@ fn reader_of_first_files<'t>(topology: &'t Topology, id: ServiceId, volume: &str
     if users.iter().any(|user| user.writes && fills(&topology[user.service], volume)) {
         return None;
     }
-    users.iter().map(|user| &topology[user.service]).find(|service| service.image != topology[id].image)
+    users.iter().map(|user| &topology[user.service]).find(|service| service.image() != topology[id].image())
 }
 
 /// With `nocopy`, Docker never fills the volume, so the service has to.

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
+
 use super::servers::{self, Connection, Host, Servers};
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::Provider;
@@ -320,5 +322,5 @@ pub(super) fn covers(ports: Ports, port: Ports) -> bool {
 }
 
 fn quoted(items: &[String]) -> String {
-    items.iter().map(|item| format!("`{item}`")).collect::<Vec<_>>().join(" and ")
+    items.iter().map(|item| format!("`{item}`")).join(" and ")
 }

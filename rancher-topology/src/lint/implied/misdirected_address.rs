@@ -202,10 +202,7 @@ impl<'c> Listeners<'c> {
             flow.server == FlowEndpoint::Service(server)
                 && matches!(flow.route, Route::Bridge | Route::Overlay(_) | Route::Tunnels(_))
         });
-        let has_overlay = match &topology[topology.namespace_service(client)].network {
-            ServiceNetwork::Bridge { overlays } | ServiceNetwork::Overlays(overlays) => !overlays.is_empty(),
-            _ => false,
-        };
+        let has_overlay = !topology[topology.namespace_service(client)].network.overlays().is_empty();
         if client == server
             || !is_heard
             || is_covered
@@ -278,7 +275,7 @@ impl<'c> Listeners<'c> {
         }
         let is_meant = |id: &ServiceId| {
             let mut flows = cx.flows.from(FlowEndpoint::Service(client));
-            topology[*id].image != own.image
+            topology[*id].image() != own.image()
                 && (flows.any(|flow| flow.server == FlowEndpoint::Service(*id))
                     || named_or_recognised(topology, *id).is_some()
                     || topology.instance_on(*id, own.placement[0]).is_some())

@@ -13,7 +13,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::allows_aws;
 use crate::provider::arn::ecr_repository;
 use crate::scalar::{Image, PortNumber, Protocol};
-use crate::topology::{NodeId, PoolId, Service, ServiceId, ServiceNetwork};
+use crate::topology::{NodeId, PoolId, ServiceId, ServiceNetwork};
 
 pub(super) const LINT: Lint = Lint {
     id: "undeclared-node-connection",
@@ -144,8 +144,7 @@ fn of_aws(cx: &Context<'_>, pool: PoolId) -> Vec<Gap> {
 fn of_packages(gaps: &Gaps<'_>, id: PoolId) -> Vec<Gap> {
     let topology = gaps.cx.topology;
     let pool = &topology[id];
-    let has_packages =
-        |own: &ServiceId| topology[*own].process.as_ref().is_some_and(|own| !own.packages.is_empty());
+    let has_packages = |own: &ServiceId| topology[*own].process().is_some_and(|own| !own.packages.is_empty());
     let installs = *topology.deploy == Deploy::SystemsManager
         || pool.has_engine()
         || topology.services_on(id).iter().any(has_packages);
@@ -168,18 +167,14 @@ fn of_packages(gaps: &Gaps<'_>, id: PoolId) -> Vec<Gap> {
 fn of_service(gaps: &Gaps<'_>, pool: PoolId, id: ServiceId, findings: &mut Findings) -> Vec<Gap> {
     let (cx, topology) = (gaps.cx, gaps.cx.topology);
     let service = &topology[id];
-    let Some((_, written)) = cx.document.services.get_index(id.position()).filter(|_| service.is_container())
+    let (Some((_, written)), Some(image)) = (cx.document.services.get_index(id.position()), service.image())
     else {
         return Vec::new();
     };
     let is_first = service.placement.first().is_some_and(|node| topology[*node].pool == pool);
     let mut wanted = Vec::new();
-    if let Some(address) = registry(service).filter(|_| !service.is_sent_directly()) {
-        wanted.push((
-            address,
-            format!("the registry {}", Image::of(&service.image).authority()),
-            written.image.span,
-        ));
+    if let Some(address) = registry(image).filter(|_| !service.is_sent_directly()) {
+        wanted.push((address, format!("the registry {}", Image::of(image).authority()), written.image.span));
     }
     let logging = written.logging.as_ref().or(cx.document.logging.as_ref());
     let span = logging.map_or(service.span, |own| own.span);
@@ -223,17 +218,22 @@ fn of_service(gaps: &Gaps<'_>, pool: PoolId, id: ServiceId, findings: &mut Findi
 /// Returns the connections that Docker opens for a service's image and logs.
 pub(super) fn connections(gaps: &Gaps<'_>, id: ServiceId) -> impl Iterator<Item = Connection> {
     let service = &gaps.cx.topology[id];
-    let all = registry(service).into_iter().chain(collectors(gaps, id)).filter(|_| service.is_container());
+    let all = service
+        .image()
+        .and_then(registry)
+        .into_iter()
+        .chain(collectors(gaps, id))
+        .filter(|_| service.is_container());
     all.filter_map(|address| {
         gaps.servers.connections(&gaps.servers.host(&address)?, &address).into_iter().next()
     })
 }
 
 /// Returns the address of a service's registry. A pull from ECR is among the services of AWS.
-fn registry(service: &Service) -> Option<Address> {
-    let image = Image::of(&service.image);
+fn registry(name: &str) -> Option<Address> {
+    let image = Image::of(name);
     let port = image.authority().split_once(':').and_then(|(_, port)| addresses::port(port));
-    ecr_repository(&service.image).is_none().then(|| Address::of(image.registry(), port.unwrap_or(443)))
+    ecr_repository(name).is_none().then(|| Address::of(image.registry(), port.unwrap_or(443)))
 }
 
 /// Reports a logging driver that sends to a port of its own node, if a node of the service has no listener there.

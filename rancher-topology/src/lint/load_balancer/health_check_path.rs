@@ -81,7 +81,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 continue;
             }
             let Some(health) = &cx.topology[service].health else { continue };
-            let Probe::Http { port, path } = &health.probe else { continue };
+            let Probe::Http { port, path, .. } = &health.probe else { continue };
             // A query selects members on purpose, as Vault's `?standbyok=true` does.
             let is_same = path.as_str().split('?').next() == checked.path.split('?').next();
             if *port != inside(cx.topology, service, checked.port) || is_same {

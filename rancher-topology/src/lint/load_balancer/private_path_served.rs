@@ -3,7 +3,6 @@
 use crate::diagnostic::{Diagnostic, Severity, Span};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::Endpoints;
-use crate::scalar::Image;
 use crate::topology::{Listener, ListenerRule, RuleSettings, Service, TargetGroup, Topology};
 
 macro_rules! with_admin {
@@ -103,7 +102,7 @@ fn is_more_open(settings: &RuleSettings, private: &RuleSettings) -> bool {
 }
 
 fn is_same_application(private: &Service, open: &Service) -> bool {
-    if let (Some(private), Some(open)) = (&private.build, &open.build) {
+    if let (Some(private), Some(open)) = (private.build(), open.build()) {
         return (&private.context, &private.dockerfile, &private.target)
             == (&open.context, &open.dockerfile, &open.target);
     }
@@ -111,8 +110,10 @@ fn is_same_application(private: &Service, open: &Service) -> bool {
         // The program can be an interpreter, so its first argument counts too. Later ones differ in the port.
         return !private.command.is_empty() && private.command.iter().take(2).eq(open.command.iter().take(2));
     }
-    let image = Image::of(&private.image);
-    if image.repository != Image::of(&open.image).repository {
+    let (Some(image), Some(open_image)) = (private.image_reference(), open.image_reference()) else {
+        return false;
+    };
+    if image.repository != open_image.repository {
         return false;
     }
     if GENERAL_IMAGES.iter().any(|name| image.is(name)) {

@@ -4,7 +4,6 @@ use super::quorums;
 use crate::diagnostic::Severity;
 use crate::document::Product;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::scalar::Image;
 
 pub(super) const LINT: Lint = Lint {
     id: "etcd-size",
@@ -37,8 +36,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let etcd = Product::built_in().iter().find(|(name, _)| name.as_str() == "etcd");
     let Some(most) = etcd.and_then(|(_, product)| product.sizes.as_ref()?.max) else { return };
     for quorum in quorums(cx).filter(|quorum| quorum.members() > most) {
-        let image = Image::of(&quorum.service.image);
-        let is_etcd = image.is("etcd") || quorum.service.role.as_str() == "etcd";
+        let is_etcd = quorum.service.image_reference().is_some_and(|image| image.is("etcd"))
+            || quorum.service.role.as_str() == "etcd";
         // `product-size` reports a service with `product`.
         if is_etcd && quorum.service.product.is_none() {
             let message =

@@ -49,7 +49,7 @@ pub(super) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
     if ports.any(|port| port.private == Some(PortRisk::Database)) {
         return true;
     }
-    if let Some(process) = &topology[id].process {
+    if let Some(process) = topology[id].process() {
         return !process.data.is_empty();
     }
     let is_written = |volume: &String| !crate::topology::is_read_only(volume) && !volume.contains(".sock");

@@ -75,7 +75,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
             format!("publish the port on `{publisher}`: `127.0.0.1:{0}:{0}{suffix}`", ports.range),
         )
     } else {
-        let alone = |id: &ServiceId| matches!(&topology[*id].network, ServiceNetwork::Bridge { overlays } if overlays.is_empty());
+        let alone = |id: &ServiceId| topology[*id].network.is_only_bridged();
         let own = match client {
             FlowEndpoint::Service(id) => Some(topology.namespace_service(id)),
             _ => None,

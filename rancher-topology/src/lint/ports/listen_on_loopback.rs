@@ -6,7 +6,6 @@ use std::net::IpAddr;
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{Place, Setting, is_about_listening, settings};
-use crate::topology::ServiceNetwork;
 
 pub(super) const LINT: Lint = Lint {
     id: "listen-on-loopback",
@@ -65,7 +64,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         .collect();
     for (id, needed) in cx.flows.outside_ports(topology) {
         let Some((name, written)) = cx.document.services.get_index(id.position()) else { continue };
-        let is_alone = matches!(topology[id].network, ServiceNetwork::Bridge { .. }) && !shared.contains(&id);
+        let is_alone = topology[id].network.is_bridged() && !shared.contains(&id);
         let all = settings(&topology[id]);
         let beside = all.iter().find(|own| own.is("PORT") || own.is("--port"));
         let beside = beside.and_then(|own| own.text()?.parse().ok());

@@ -76,7 +76,7 @@ pub(crate) fn is_elsewhere(cx: &Context<'_>, client: ServiceId, server: ServiceI
     let is_local = topology[client].placement.iter().all(|node| own.contains(node));
     // Overlays and tunnels provide their own names and local ports.
     let has_overlay = |id| match &topology[topology.namespace_service(id)].network {
-        ServiceNetwork::Bridge { overlays } => !overlays.is_empty(),
+        ServiceNetwork::DefaultBridge { overlays } => !overlays.is_empty(),
         _ => false,
     };
     let mut flows = cx

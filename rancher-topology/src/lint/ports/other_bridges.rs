@@ -2,7 +2,7 @@
 
 use crate::flow::FlowEndpoint;
 use crate::lint::Context;
-use crate::topology::{ServiceId, ServiceKind, Topology};
+use crate::topology::{ServiceId, ServiceKind, ServiceNetwork, Topology};
 
 /// Returns the services on the nodes of `server` that share no bridge with it, and declare no connection to it.
 pub(super) fn strangers(cx: &Context<'_>, server: ServiceId) -> Vec<ServiceId> {
@@ -16,7 +16,7 @@ pub(super) fn strangers(cx: &Context<'_>, server: ServiceId) -> Vec<ServiceId> {
         topology[*id].kind == ServiceKind::Declared
             && topology[*id].is_container()
             && topology.is_on_bridge(*id)
-            && !topology[topology.namespace_service(*id)].network.is_none()
+            && topology[topology.namespace_service(*id)].network != ServiceNetwork::None
             && !topology.share_a_bridge(*id, server)
             && !topology.confines(*id)
             && !declared.contains(&FlowEndpoint::Service(*id))

@@ -61,11 +61,7 @@ fn finding(
     let service = &cx.topology[id];
     let (node, program) = (&cx.topology[node], listener.program);
     // The service can be this very program.
-    if service
-        .process
-        .as_ref()
-        .is_some_and(|own| own.unit.eq_ignore_ascii_case(&format!("{program}.service")))
-    {
+    if service.process().is_some_and(|own| own.unit.eq_ignore_ascii_case(&format!("{program}.service"))) {
         return None;
     }
     let finding = LINT

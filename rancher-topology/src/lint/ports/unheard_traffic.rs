@@ -468,7 +468,7 @@ fn on_default_bridge(topology: &Topology, client: FlowEndpoint, server: ServiceI
     let share_a_node =
         topology[client].placement.iter().any(|node| topology.instance_on(server, *node).is_some());
     let both = topology.is_on_bridge(client) && topology.is_on_bridge(server);
-    match (topology[client].in_service_network, topology[server].in_service_network) {
+    match (topology[client].network.has_service_network(), topology[server].network.has_service_network()) {
         (false, true) if both && share_a_node => Some(&topology[client].name),
         (true, false) if both && share_a_node => Some(&topology[server].name),
         _ => None,

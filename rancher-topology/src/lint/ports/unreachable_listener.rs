@@ -6,7 +6,7 @@ use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::DirectRouting;
 use crate::scalar::Protocol;
-use crate::topology::{ServiceId, ServiceNetwork};
+use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
     id: "unreachable-listener",
@@ -55,8 +55,7 @@ fn check(cx: &Context, findings: &mut Findings) {
 /// Returns the entries of a service's `listen` that no client can reach.
 pub(super) fn unreachable(cx: &Context, namespaces: &Namespaces, id: ServiceId) -> Vec<Socket> {
     let alone = namespaces.of_service(cx.topology, id).members.len() == 1;
-    let on_the_bridge =
-        matches!(&cx.topology[id].network, ServiceNetwork::Bridge { overlays } if overlays.is_empty());
+    let on_the_bridge = cx.topology[id].network.is_only_bridged();
     if cx.topology[id].listen.is_assumed()
         || !alone
         || !on_the_bridge

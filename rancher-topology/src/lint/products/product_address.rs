@@ -65,7 +65,7 @@ fn has_distant_client(cx: &Context<'_>, id: ServiceId, is_for_clients: bool) -> 
     flows.any(|flow| match flow.client {
         FlowEndpoint::Service(client) => {
             let client = &cx.topology[client];
-            (is_for_clients || client.image == server.image)
+            (is_for_clients || client.image() == server.image())
                 && client.placement.iter().any(|node| Some(node) != server.placement.first())
         }
         FlowEndpoint::External(_) => is_for_clients,

@@ -5,9 +5,9 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::{FileNeed, ProductFile, Service};
 use crate::fix::{list, word};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::product::{Given, GivenBy, Needs, data_folders, written_volumes};
+use crate::product::{Given, GivenBy, Needs, data_folders};
 use crate::scalar::FileMode;
-use crate::topology::ServiceId;
+use crate::topology::{ServiceId, written_volumes};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-files",
@@ -63,7 +63,7 @@ fn read_only(
     let service = needs.service;
     let is_mounted = |volume: &str| {
         let mut parts = volume.split(':').skip(1);
-        parts.next().is_some_and(|target| crate::product::contains(target, path))
+        parts.next().is_some_and(|target| crate::topology::contains(target, path))
             && crate::topology::is_read_only(volume)
     };
     let file = written.files.iter().find(|file| *file.path == path).map(|file| file.path.span);

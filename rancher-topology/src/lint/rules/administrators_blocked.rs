@@ -13,8 +13,9 @@ use crate::lint::{Context, Findings, Found, Lint, edit};
 use crate::policy::{
     Direction, EffectiveRule, GroupRef, Member, RulePeer, reaches_aws, reaches_systems_manager,
 };
+use crate::resolve::ssh_entry;
 use crate::scalar::{PortNumber, Protocol, Traffic};
-use crate::topology::{PoolId, ssh_entry};
+use crate::topology::PoolId;
 
 pub(crate) const LINT: Lint = Lint {
     id: "administrators-blocked",

@@ -152,7 +152,7 @@ fn encryption_of_server(server: &Service, ports: PortRange) -> Encryption {
         && let Probe::Http { port, .. } = health.probe
         && ports.contains(port)
     {
-        return if health.tls { Encryption::Tls } else { Encryption::PlainHttp };
+        return if health.probe.uses_tls() { Encryption::Tls } else { Encryption::PlainHttp };
     }
     if server.certificate.is_some() { Encryption::Tls } else { Encryption::Unknown }
 }

@@ -6,7 +6,8 @@ use crate::diagnostic::Severity;
 use crate::document::Scope;
 use crate::flow::{Flow, FlowEndpoint, Reason, Route};
 use crate::lint::{Context, Findings, Found, Input, Lint};
-use crate::topology::{NodeId, PUBLIC_TRAFFIC, Topology};
+use crate::resolve::PUBLIC_TRAFFIC;
+use crate::topology::{NodeId, Topology};
 
 macro_rules! with_hosts {
     ($hosts:literal) => {

@@ -7,8 +7,7 @@ use crate::diagnostic::{Diagnostic, Edit, MOST_PLACES, Severity, Span};
 use crate::document::{Document, LoadBalancer, Scheme, Spanned};
 use crate::flow::{FlowEndpoint, Reason};
 use crate::lint::{Context, Findings, Found, Input, Lint};
-use crate::policy::private;
-use crate::policy::{Exposure, Extent, Member, RuleId, ServiceRange, Usage};
+use crate::policy::{Exposure, Extent, Member, RuleId, ServiceRange, Usage, private};
 use crate::scalar::{Peer, Protocol, Traffic};
 
 pub(super) const LINT: Lint = Lint {

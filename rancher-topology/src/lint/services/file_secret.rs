@@ -2,7 +2,7 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::secret;
+use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "file-secret",

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
+
 use crate::diagnostic::{Diagnostic, Edit, Severity, nearest};
 use crate::document::{Logging, Spanned};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -86,7 +88,7 @@ fn refused<'l>(logging: &'l Logging, engine: &'l Engine) -> impl Iterator<Item =
 fn unknown(
     driver: &str,
     option: &Spanned<Key>,
-    known: impl Iterator<Item = &'static str> + Clone,
+    mut known: impl Iterator<Item = &'static str> + Clone,
 ) -> Diagnostic {
     let message = format!("the logging driver `{driver}` has no option `{}`", option.value);
     let finding = LINT.finding(message, option.span);
@@ -94,7 +96,7 @@ fn unknown(
         Some(near) => {
             finding.help(format!("did you mean `{near}`?")).suggest(vec![Edit::replace(option.span, near)])
         }
-        None => finding.help(format!("valid options: {}", known.collect::<Vec<_>>().join(", "))),
+        None => finding.help(format!("valid options: {}", known.join(", "))),
     }
 }
 

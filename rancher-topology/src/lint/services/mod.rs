@@ -45,9 +45,15 @@ pub(super) fn join_help(topology: &Topology, client: ServiceId, server: ServiceI
     let have_names = topology.share_names(client, client) && topology.share_names(server, server);
     let client = &topology[topology.namespace_service(client)];
     let wanted = topology.bridges_of(server).first().map_or("default", |id| &topology[*id].name);
-    let present = client.bridges.iter().map(|id| topology[*id].name.as_str());
-    let all: Vec<&str> =
-        client.in_service_network.then_some("default").into_iter().chain(present).chain([wanted]).collect();
+    let present = client.network.bridges().iter().map(|id| topology[*id].name.as_str());
+    let all: Vec<&str> = client
+        .network
+        .has_service_network()
+        .then_some("default")
+        .into_iter()
+        .chain(present)
+        .chain([wanted])
+        .collect();
     (is_near && have_names && !all[..all.len() - 1].contains(&wanted))
         .then(|| format!("write `network: [{}]` in `{}`", all.join(", "), client.name))
 }

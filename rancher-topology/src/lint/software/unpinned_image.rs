@@ -38,7 +38,7 @@ security-groups:
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let mut places: IndexMap<_, Vec<(&str, Span)>> = IndexMap::new();
     let services = cx.document.services.values().zip(&cx.topology.services);
-    for (service, _) in services.filter(|(written, own)| written.has_image() && own.build.is_none()) {
+    for (service, _) in services.filter(|(written, own)| written.has_image() && own.build().is_none()) {
         let Image { repository, tag, digest } = Image::of(&service.image);
         if digest.is_none() && tag.is_none_or(|tag| tag == "latest") {
             let span = service.image.span;

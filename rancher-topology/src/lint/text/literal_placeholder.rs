@@ -7,8 +7,8 @@ use super::shell::{Quoting, Reader, quoting};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::{Environment, WrittenKey, templates};
 use crate::lint::{Context, Findings, Found, Input, Lint};
+use crate::resolve::secret;
 use crate::scalar::interpolation::{Part, misspelt, parts};
-use crate::topology::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "literal-placeholder",

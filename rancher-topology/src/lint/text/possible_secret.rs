@@ -4,7 +4,7 @@ use super::other_keys::other_texts;
 use super::places::{Kind, Place, check_places};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::secret;
+use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "possible-secret",

@@ -36,7 +36,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             let has_owner = !file.owner.is_assumed()
                 || *file.owner != FileOwner::default()
                 || service.known_user().is_some();
-            let lookup = match &service.process {
+            let lookup = match service.process() {
                 Some(process) => format!("the user that `systemctl show -p User {}` prints", process.unit),
                 None => "the numeric id of the server's user (`docker top CONTAINER -o pid,uid`)".to_owned(),
             };

@@ -6,7 +6,7 @@ use crate::diagnostic::{Edit, Severity};
 use crate::document::{Document, Environment};
 use crate::fix::word;
 use crate::lint::{Findings, Found, Lint};
-use crate::topology::secret;
+use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "unknown-tag",

@@ -9,8 +9,8 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::document::Environment;
 use crate::fix::word;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::product::contains;
-use crate::topology::{StartedBy, secret};
+use crate::resolve::secret;
+use crate::topology::{StartedBy, contains};
 
 pub(super) const LINT: Lint = Lint {
     id: "unset-secret",

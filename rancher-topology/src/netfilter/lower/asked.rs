@@ -4,7 +4,8 @@ use super::all_rules;
 use crate::netfilter::containers::Containers;
 use crate::netfilter::facts::{AddressSet, HostFacts};
 use crate::netfilter::rule_set::{Condition, RuleSet, Target};
-use crate::packet::{Field, Intervals};
+use crate::packet::Field;
+use crate::scalar::Intervals;
 
 /// The properties that any rule tests or changes.
 #[derive(Debug, Clone, Default)]

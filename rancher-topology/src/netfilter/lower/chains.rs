@@ -10,7 +10,8 @@ use crate::netfilter::apart::may_drop_parts;
 use crate::netfilter::outcome::{Change, Changes, Outcome};
 use crate::netfilter::rule_set::{ANYTHING, Chain, Rule, Target, TranslatedTo, Translation};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Space, State, number};
+use crate::packet::{Field, Space, State, number};
+use crate::scalar::Intervals;
 
 /// The change that disables connection tracking.
 const UNTRACKED: Change =

@@ -4,7 +4,8 @@ use super::{Join, Lowering, NO, View, YES};
 use crate::netfilter::outcome::{Change, Changes, copied_from};
 use crate::netfilter::rule_set::{TranslatedTo, Translation};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Space, State, number};
+use crate::packet::{Field, Space, State, number};
+use crate::scalar::Intervals;
 
 impl Lowering<'_> {
     /// Rewrites a diagram in terms of the packets before some changes.

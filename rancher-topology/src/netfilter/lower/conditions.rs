@@ -3,10 +3,11 @@
 use super::kinds::LOCAL_ON_INBOUND;
 use super::{Lowering, MAYBE, NO, Parts, View, YES};
 use crate::netfilter::facts::{AddressSet, Dimension, Entry};
-use crate::netfilter::rule_set::{Condition, FrameKind, InterfacePattern, Memory};
+use crate::netfilter::rule_set::{Condition, FrameKind, Memory};
 use crate::netfilter::verdict;
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Space, State, Values};
+use crate::packet::{Field, Space, State, Values};
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// The match result of a rule for each packet.
 #[derive(Debug, Clone, Copy)]

@@ -1,9 +1,10 @@
 //! Lowers `-m addrtype` (`net/netfilter/xt_addrtype.c`).
 
 use super::{Lowering, NO, YES};
-use crate::netfilter::rule_set::{AddressKind, Condition, InterfacePattern};
+use crate::netfilter::rule_set::{AddressKind, Condition};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals};
+use crate::packet::{Family, Field};
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// The match of a private rule in the host firewall.
 pub(super) const LOCAL_ON_INBOUND: &str = "addrtype --dst-type LOCAL --limit-iface-in";

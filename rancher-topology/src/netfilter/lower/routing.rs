@@ -8,7 +8,8 @@ use crate::netfilter::outcome::{Change, Changes};
 use crate::netfilter::rule_set::{Condition, TranslatedTo};
 use crate::netfilter::verdict::REFUSED;
 use crate::packet::diagram::Diagram;
-use crate::packet::{Family, Field, Intervals};
+use crate::packet::{Family, Field};
+use crate::scalar::Intervals;
 
 impl Lowering<'_> {
     /// Returns the verdicts of INPUT for packets to the host, and of FORWARD for all others.

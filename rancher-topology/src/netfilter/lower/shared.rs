@@ -7,9 +7,10 @@ use crate::netfilter::Known;
 use crate::netfilter::hook::ChainOf;
 use crate::netfilter::interfaces::Interfaces;
 use crate::netfilter::outcome::{Outcome, Outcomes};
-use crate::netfilter::rule_set::{Condition, InterfacePattern, Policy, RuleSet};
+use crate::netfilter::rule_set::{Condition, Policy, RuleSet};
 use crate::packet::diagram::{Bit, Diagram};
-use crate::packet::{Family, Field, Intervals, Space};
+use crate::packet::{Family, Field, Space};
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// The packet space, outcomes and caches of one or more rule sets.
 pub(in crate::netfilter) struct Shared {

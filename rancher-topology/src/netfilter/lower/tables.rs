@@ -11,7 +11,8 @@ use crate::netfilter::outcome::{Changes, Outcome};
 use crate::netfilter::rule_set::{Chain, Condition, Policy, RuleSet};
 use crate::netfilter::{Known, verdict};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Space, State};
+use crate::packet::{Field, Space, State};
+use crate::scalar::Intervals;
 
 impl<'a> Lowering<'a> {
     /// Returns the [`Verdict`](crate::netfilter::Verdict)s of the `known` packets on a path. Other packets are

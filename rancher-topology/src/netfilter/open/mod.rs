@@ -18,8 +18,8 @@ use ipnet::IpNet;
 use super::containers::Containers;
 use super::lower::{Lowering, Shared, all_rules};
 use super::{AddressSet, Decision, Dimension, Entry, HostFacts, Known, RuleSet, Translation};
-use crate::packet::{Family, Intervals};
-use crate::scalar::{Ports, Protocol};
+use crate::packet::Family;
+use crate::scalar::{Intervals, Ports, Protocol};
 use scope::Scope;
 
 /// The state of a host for one address family.

@@ -8,8 +8,8 @@ use super::scope::{Scope, all_ports};
 use super::walk::{Event, Results};
 use super::{Backend, Cause, Closed, OpenPort};
 use crate::packet::diagram::Diagram;
-use crate::packet::{Field, Intervals, Known, NO, Set, Space};
-use crate::scalar::{PortRange, Ports, Protocol};
+use crate::packet::{Field, Known, NO, Set, Space};
+use crate::scalar::{Intervals, PortRange, Ports, Protocol};
 
 /// The most ranges of one field in an answer.
 const MOST_RANGES: usize = 1 << 21;

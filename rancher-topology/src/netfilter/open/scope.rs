@@ -5,8 +5,9 @@ use ipnet::IpNet;
 use super::{Clients, Selection};
 use crate::netfilter::containers::Containers;
 use crate::netfilter::interfaces::Interfaces;
-use crate::netfilter::{HostFacts, HostInterface, InterfacePattern, Known, RuleSet};
-use crate::packet::{Family, Field, Intervals};
+use crate::netfilter::{HostFacts, HostInterface, Known, RuleSet};
+use crate::packet::{Family, Field};
+use crate::scalar::{InterfacePattern, Intervals};
 
 /// The connections from other machines to a host.
 pub(super) struct Scope<'a> {

@@ -12,11 +12,11 @@ use super::{Backend, Cause, Doubt, Host, Listener};
 use crate::netfilter::hook::{self, Step};
 use crate::netfilter::lower::Lowering;
 use crate::netfilter::{
-    AddressSet, Condition, Decision, Hook, InterfacePattern, Known, Memory, Policy, Rule, Table, Target,
-    TranslatedTo, Translation,
+    AddressSet, Condition, Decision, Hook, Known, Memory, Policy, Rule, Table, Target, TranslatedTo,
+    Translation,
 };
-use crate::packet::{Field, Intervals, Set, Space, State};
-use crate::scalar::{Ports, Protocol};
+use crate::packet::{Field, Set, Space, State};
+use crate::scalar::{InterfacePattern, Intervals, Ports, Protocol};
 
 /// The most matches to evaluate. Chains that each call the next one twice would take forever.
 const MOST_MATCHES: usize = 20_000_000;

@@ -250,7 +250,7 @@ impl Admission {
     }
 
     /// Returns the ids of [`Self::rules`], in the same order.
-    pub fn rule_ids(&self) -> impl Iterator<Item = RuleId> + use<> {
+    pub(crate) fn rule_ids(&self) -> impl Iterator<Item = RuleId> + use<> {
         (0..self.rules.len()).map(RuleId)
     }
 
@@ -271,8 +271,7 @@ impl Admission {
     }
 
     /// Like [`Self::exposed`], but considers only the rules that `counts` selects.
-    #[must_use]
-    pub fn exposed_by(
+    pub(crate) fn exposed_by(
         &self,
         topology: &Topology,
         policy: &SecurityPolicy,

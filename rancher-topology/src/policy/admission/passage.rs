@@ -163,8 +163,7 @@ impl SecurityPolicy {
     }
 
     /// Returns true if the group's outbound rules are derived from the flows of its members.
-    #[must_use]
-    pub fn follows_flows(&self, topology: &Topology, group: GroupRef) -> bool {
+    pub(crate) fn follows_flows(&self, topology: &Topology, group: GroupRef) -> bool {
         crate::policy::groups::leaves_outbound_to_flows(topology, group)
     }
 }
@@ -204,8 +203,7 @@ impl<'t> Gates<'t> {
     }
 
     /// Returns the possible addresses of an unfixed endpoint.
-    #[must_use]
-    pub fn may_have(&self, one: Unfixed) -> Endpoints {
+    pub(crate) fn may_have(&self, one: Unfixed) -> Endpoints {
         self.space.addresses_of(one)
     }
 

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
-use crate::packet::Intervals;
+use crate::scalar::Intervals;
 
 use crate::policy::Member;
 use crate::topology::{DatabaseId, External, LoadBalancerId, PoolId};
@@ -173,8 +173,7 @@ impl Endpoints {
     }
 
     /// Counts the IPv6 addresses, saturating at `u128::MAX`.
-    #[must_use]
-    pub fn count_v6(&self) -> u128 {
+    pub(crate) fn count_v6(&self) -> u128 {
         self.v6.count()
     }
 
@@ -197,8 +196,7 @@ impl Endpoints {
     }
 
     /// Lists the endpoints without a fixed address, except those in [`EndpointRange::OtherUnfixed`].
-    #[must_use]
-    pub fn unfixed_members(&self) -> Vec<Unfixed> {
+    pub(crate) fn unfixed_members(&self) -> Vec<Unfixed> {
         let named = |range| match range {
             EndpointRange::Unfixed(one) => Some(one),
             EndpointRange::Addresses(..) | EndpointRange::OtherUnfixed => None,

@@ -121,8 +121,7 @@ impl PacketSet {
     }
 
     /// Replaces one side of every packet with all of `endpoints`.
-    #[must_use]
-    pub fn with_endpoints(&self, side: Side, endpoints: &Endpoints) -> Self {
+    pub(crate) fn with_endpoints(&self, side: Side, endpoints: &Endpoints) -> Self {
         self.map(|one| one.with(side, endpoints.clone()))
     }
 

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crate::packet::Intervals;
-use crate::scalar::{PortRange, Ports, Protocol, Traffic};
+use crate::scalar::{Intervals, PortRange, Ports, Protocol, Traffic};
 
 const UDP: u128 = 65_535;
 const ICMP: u128 = 131_070;
@@ -43,8 +42,7 @@ impl Services {
     }
 
     /// Every TCP and UDP port.
-    #[must_use]
-    pub fn every_port() -> Self {
+    pub(crate) fn every_port() -> Self {
         Self(Intervals::from_to(0, ICMP - 1))
     }
 

@@ -61,7 +61,7 @@ impl<'a> Cluster<'a> {
 
     /// Returns the release in the cluster manager's image tag.
     pub(super) fn release(&self) -> Option<Release> {
-        Image::of(&self.cx.topology[self.is.cluster_manager].image).release()
+        self.cx.topology[self.is.cluster_manager].image_reference()?.release()
     }
 
     /// The nodes with a cluster manager.

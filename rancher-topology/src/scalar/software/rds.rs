@@ -78,8 +78,7 @@ impl DatabaseEngine {
     pub(crate) const CHECKED: &'static str = "2026-12-19";
 
     /// The major versions of this product that RDS creates, as two numbers, the oldest first.
-    #[must_use]
-    pub fn lines_on_rds(&self) -> &'static [(u32, u32)] {
+    pub(crate) fn lines_on_rds(&self) -> &'static [(u32, u32)] {
         match self.product {
             "mariadb" => const { &versions(&MARIADB) },
             "postgres" => const { &versions(&POSTGRES) },

@@ -74,7 +74,7 @@ pub(crate) fn locate(file: &str, findings: &mut [Diagnostic]) {
 }
 
 /// Collects the errors in references.
-pub(in crate::topology) struct Checker<'t> {
+pub(crate) struct Checker<'t> {
     topology: &'t Topology,
     /// False if an error has dropped a service, whose name must not be reported as unknown.
     has_all_services: bool,
@@ -83,12 +83,12 @@ pub(in crate::topology) struct Checker<'t> {
 }
 
 impl<'t> Checker<'t> {
-    pub(in crate::topology) const fn new(topology: &'t Topology, has_all_services: bool) -> Self {
+    pub(crate) const fn new(topology: &'t Topology, has_all_services: bool) -> Self {
         Self { topology, has_all_services, total: 0, errors: Vec::new() }
     }
 
     /// Checks the texts in the topology file.
-    pub(in crate::topology) fn document(mut self, document: &Document) -> Vec<Diagnostic> {
+    pub(crate) fn document(mut self, document: &Document) -> Vec<Diagnostic> {
         for written in texts(document, self.topology) {
             self.check(&written);
         }
@@ -96,7 +96,7 @@ impl<'t> Checker<'t> {
     }
 
     /// Checks the configuration files, after their sources have been read.
-    pub(in crate::topology) fn sources(mut self) -> Vec<Diagnostic> {
+    pub(crate) fn sources(mut self) -> Vec<Diagnostic> {
         for written in self.topology.services.iter().flat_map(files) {
             self.check(&written);
         }
@@ -186,7 +186,7 @@ impl<'t> Checker<'t> {
     fn length_of_list(&self, list: &Members<'_>) -> Result<usize, Invalid> {
         let topology = self.topology;
         let names = || topology.services.iter().flat_map(|own| [own.name.as_str(), own.role.as_str()]);
-        if self.has_all_services && !topology.services_by_name.contains_key(list.service) {
+        if self.has_all_services && !topology.indexes.services_by_name.contains_key(list.service) {
             return Err(Invalid::new(
                 format!("there is no service or role called `{}`", list.service.escape_debug()),
                 match nearest(list.service, names()) {

@@ -10,7 +10,7 @@ mod secrets;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub(super) use check::Checker;
+pub(crate) use check::Checker;
 pub(crate) use check::{locate, texts};
 pub use secrets::Segment;
 pub(crate) use secrets::is_reserved;
@@ -90,7 +90,7 @@ impl Topology {
 
     /// Returns a service, or the services of a role.
     pub(crate) fn services_named(&self, name: &str) -> &[ServiceId] {
-        self.services_by_name.get(name).map_or(&[], Vec::as_slice)
+        self.indexes.services_by_name.get(name).map_or(&[], Vec::as_slice)
     }
 
     /// Returns `None` for the zone of a node that has none.

@@ -66,7 +66,7 @@ impl Service {
     /// Returns the user that runs the service, if the node knows it. That of an image or a package's unit is known
     /// only from `product`.
     pub(crate) fn known_user(&self) -> Option<FileOwner> {
-        match (&self.user, &self.process) {
+        match (&self.user, self.process()) {
             (Some(user), Some(_)) => user.parse().ok(),
             (Some(user), None) => user.parse::<FileOwner>().ok().filter(|owner| owner.name().is_none()),
             (None, Some(process)) if !process.is_packaged => Some(FileOwner::default()),
@@ -75,7 +75,7 @@ impl Service {
     }
 
     /// Records the secrets within the texts, and makes each file with a secret private.
-    pub(in crate::topology) fn find_secrets(&mut self) {
+    pub(crate) fn find_secrets(&mut self) {
         for file in &mut self.files {
             file.secrets =
                 file.text.iter().flat_map(|text| secrets(text)).map(|secret| secret.name).collect();

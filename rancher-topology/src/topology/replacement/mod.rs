@@ -69,7 +69,6 @@ impl Replacement {
     }
 
     /// Returns the way that is left if `reason` holds too. Of two reasons for the same way, the earlier one stays.
-    #[doc(hidden)]
     #[must_use]
     pub fn limited_by(self, reason: ReplacementReason, service: &Service) -> Self {
         if !self.starts_first() {

@@ -102,10 +102,10 @@ pub enum ReplacementReason {
 }
 
 /// The effect of a reason. Replicas can also stop one after another, unless the file says `update: start-first`.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Drawback {
+    /// The old container stops before the new one starts.
     StopsFirst,
     /// The temporary container shares the first port. Replicas stop first.
     NoSecondPort,
@@ -126,7 +126,6 @@ struct Row {
 
 impl ReplacementReason {
     /// All reasons, in the order of the manual. The numbers in them are 0.
-    #[doc(hidden)]
     pub const ALL: &[Self] = &[
         Self::NotASite,
         Self::Written,
@@ -179,7 +178,7 @@ impl ReplacementReason {
         self.row().id
     }
 
-    #[doc(hidden)]
+    /// Returns the effect on the replacement.
     #[must_use]
     pub const fn drawback(self) -> Drawback {
         self.row().drawback

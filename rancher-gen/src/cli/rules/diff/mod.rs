@@ -9,20 +9,22 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use crate::exit::Exit;
-use rancher_topology::netfilter::{Change, Difference, InterfacePattern, Kind, Sent, SentTo, Unfollowed};
-use rancher_topology::packet::{Family, Field, Intervals, Known};
+use rancher_topology::netfilter::{Change, Difference, Sent, SentTo, Unfollowed};
+use rancher_topology::packet::{Family, Field, Known};
+use rancher_topology::scalar::{DifferenceKind, InterfacePattern, Intervals};
 
 use super::{ChainName, Host, Rules, located};
 use crate::cli::diff::Format;
 use crate::cli::diff::sections::{self, Section};
 use crate::cli::{Failure, words};
+use itertools::Itertools as _;
 use printed::Printed;
 
 /// The comparison of one path through the host.
 struct Way {
     chain: ChainName,
     change: Change,
-    kinds: [(Kind, Vec<Difference>, bool); 4],
+    kinds: [(DifferenceKind, Vec<Difference>, bool); 4],
     sent: (Vec<Sent>, bool),
 }
 
@@ -84,7 +86,7 @@ pub(in crate::cli) fn run(
 }
 
 fn way(chain: ChainName, mut change: Change) -> Way {
-    let kinds = Kind::ALL.map(|kind| {
+    let kinds = DifferenceKind::ALL.map(|kind| {
         let (found, whole) = change.differences(kind);
         (kind, found, whole)
     });
@@ -166,7 +168,7 @@ fn rules_of_one(table: &str, rules: [(&Path, &Rules); 2]) -> Vec<String> {
 
 /// Returns true if the path has a difference whose certainty equals `certain`.
 fn differs(way: &Way, certain: bool) -> bool {
-    let mut kinds = Kind::ALL.into_iter().filter(|kind| kind.is_certain() == certain);
+    let mut kinds = DifferenceKind::ALL.into_iter().filter(|kind| kind.is_certain() == certain);
     kinds.any(|kind| way.change.has(kind)) || way.change.sends_elsewhere(certain)
 }
 
@@ -193,13 +195,13 @@ const fn result(exit: Exit) -> &'static str {
     }
 }
 
-/// Returns the heading for a kind of difference. JSON uses [`Kind::as_str`].
-const fn heading(kind: Kind) -> &'static str {
+/// Returns the heading for a kind of difference. JSON uses [`DifferenceKind::as_str`].
+const fn heading(kind: DifferenceKind) -> &'static str {
     match kind {
-        Kind::Admits => "newly allowed",
-        Kind::Refuses => "newly blocked",
-        Kind::MayAdmit => "may be newly allowed",
-        Kind::MayRefuse => "may be newly blocked",
+        DifferenceKind::Admits => "newly allowed",
+        DifferenceKind::Refuses => "newly blocked",
+        DifferenceKind::MayAdmit => "may be newly allowed",
+        DifferenceKind::MayRefuse => "may be newly blocked",
     }
 }
 
@@ -237,7 +239,7 @@ fn pattern(pattern: &InterfacePattern, rest: &[&InterfacePattern]) -> String {
 
 fn sections(family: Family, ways: &[Way]) -> Vec<Section> {
     let sections = |way: &Way| {
-        let of_kind = |(kind, found, whole): &(Kind, Vec<Difference>, bool)| {
+        let of_kind = |(kind, found, whole): &(DifferenceKind, Vec<Difference>, bool)| {
             let line =
                 |one: &Difference| (line(family, way, &one.packets), Some(words::packet(&one.example)));
             let title = format!("{}: {}", way.chain.as_str(), heading(*kind));
@@ -265,7 +267,7 @@ const MOST_PLACES: usize = 4;
 fn places(sent: &Sent) -> String {
     let name = |to: &SentTo| if matches!(to, SentTo::Unknown) { "unknown".to_owned() } else { place(to) };
     let pair = |(old, new): &(SentTo, SentTo)| format!("{} before, {} now", name(old), name(new));
-    let listed = sent.places.iter().take(MOST_PLACES).map(pair).collect::<Vec<_>>().join(", or ");
+    let listed = sent.places.iter().take(MOST_PLACES).map(pair).join(", or ");
     if sent.has_more || sent.places.len() > MOST_PLACES { listed + ", or others" } else { listed }
 }
 

@@ -1,8 +1,9 @@
 //! The JSON output of `diff --rules`.
 
 use crate::exit::Exit;
-use rancher_topology::netfilter::{Difference, Kind, Packet, Sent, Unfollowed};
+use rancher_topology::netfilter::{Difference, Packet, Sent, Unfollowed};
 use rancher_topology::packet::{Family, Field, Known};
+use rancher_topology::scalar::DifferenceKind;
 use schemars::{JsonSchema, Schema};
 use serde::Serialize;
 
@@ -140,7 +141,7 @@ impl<'a> Printed<'a> {
 impl ChainOf {
     fn of(family: Family, way: &Way) -> Self {
         let packets = |packets: &Known, example: &Packet| Packets::of(family, way, packets, example);
-        let of_kind = |(kind, found, _): &(Kind, Vec<Difference>, bool)| {
+        let of_kind = |(kind, found, _): &(DifferenceKind, Vec<Difference>, bool)| {
             let decided = |one: &Difference| Decided {
                 kind: kind.as_str(),
                 certain: kind.is_certain(),

@@ -2,7 +2,7 @@
 //!
 //! The empty nodes belong to a second trial with a copy of the storage, so the first one keeps its data.
 
-use crate::deploy::{Cluster, PointInTime, Source};
+use crate::deploy::{Cluster, PointInTime, Restore, Source};
 use rancher_topology::topology::Backup;
 
 use super::{Check, CheckKind, Context, Finding, progress, visits};
@@ -59,14 +59,14 @@ fn restore(context: &Context<'_>, spare: &Trial, services: &[String]) -> Result<
     spare.start(None)?;
     spare.prepare(topology)?;
 
-    let mut options = context.options.clone();
-    options.restore = services.to_vec();
+    let mut restore = Restore::new(services);
     let is_restored = |backup: &&Backup| services.contains(&topology[backup.service].name.to_string());
     if topology.all_backups().iter().filter(is_restored).any(|backup| backup.archive.is_some()) {
-        options.source = Source::Time(PointInTime::LATEST);
+        restore.source = Source::Time(PointInTime::LATEST);
     }
     let cluster = Cluster::open(topology, spare.access(), |_| {})?;
-    let report = cluster.deploy(context.version, &context.secrets, &options, |_| Ok(true))?;
+    let report =
+        cluster.restore(context.version, &context.secrets, restore, &context.options, |_| Ok(true))?;
     if !report.is_success() {
         return Ok(Finding::differs(&report.errors.join(" ")));
     }

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use crate::deploy::{Cluster, End, Options, Secrets, Version};
 use crate::exit::Exit;
 use crate::template::Templates;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -91,11 +92,7 @@ impl Finding {
 
     /// The text can be an error of several lines.
     fn differs(found: &str) -> Self {
-        Self {
-            result: CheckResult::Differs,
-            writes: None,
-            found: found.split_whitespace().collect::<Vec<_>>().join(" "),
-        }
+        Self { result: CheckResult::Differs, writes: None, found: found.split_whitespace().join(" ") }
     }
 }
 

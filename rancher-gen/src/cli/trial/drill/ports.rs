@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::output::probe;
 use crate::template::Templates;
+use itertools::Itertools as _;
 use rancher_topology::scalar::PortRange;
 use rancher_topology::topology::{Endpoint, NodeId};
 use serde::Deserialize;
@@ -106,11 +107,11 @@ impl Probed {
             let kind = if has_containers { "of the node and its containers" } else { "to other nodes" };
             return Finding::ok(format!("{} connections {kind} are open or blocked as declared", self.tried));
         }
-        let sentences =
+        let mut sentences =
             self.differences.iter().map(|ProbedDifference { server, node, address, port, difference }| {
                 format!("{server} on {node} ({address}:{port}) {difference}")
             });
-        Finding::differs(&sentences.collect::<Vec<_>>().join("; "))
+        Finding::differs(&sentences.join("; "))
     }
 }
 

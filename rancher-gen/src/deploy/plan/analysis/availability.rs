@@ -3,10 +3,10 @@
 use std::cell::LazyCell;
 
 use rancher_topology::Topology;
-use rancher_topology::change::{DataRisk, ImageMismatch, MismatchKind, kubernetes};
+use rancher_topology::change::{DataRisk, earlier_nodes, kubernetes};
 use rancher_topology::failure::{Simulation, Thing};
-use rancher_topology::rollout::planning::Outline;
-use rancher_topology::rollout::{self, Reason};
+use rancher_topology::product::{ImageMismatch, MismatchKind};
+use rancher_topology::rollout::{self, Outline, Reason};
 use rancher_topology::topology::{BackupMethod, ServiceId};
 
 use super::mesh::MeshChange;
@@ -185,7 +185,7 @@ impl<'a> Transition<'a> {
     fn check_addresses(&self, plan: &mut Plan) {
         let PlanInput { topology: new, survey, .. } = self.input;
         let mut names = Vec::new();
-        for (new_node, old_node) in rollout::earlier_nodes(self.old, new) {
+        for (new_node, old_node) in earlier_nodes(self.old, new) {
             if new[new_node].machine_address != self.old[old_node].machine_address {
                 names.push(new[new_node].name.as_str());
             }
@@ -319,7 +319,8 @@ impl<'a> Transition<'a> {
             return;
         }
         let PlanInput { topology: new, request, options, .. } = self.input;
-        let (name, image) = (new[service].name.to_string(), &new[service].image);
+        let Some(image) = new[service].image() else { return };
+        let name = new[service].name.to_string();
         if request.is_rollback() && mismatch.kind.stops_rollback() {
             let danger = match mismatch.kind {
                 MismatchKind::SortOrder => "which has another sort order than the current indexes",

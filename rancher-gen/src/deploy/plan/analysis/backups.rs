@@ -162,12 +162,13 @@ pub(in crate::deploy::plan) fn other_images(input: PlanInput<'_>) -> Option<Obst
         // After an upgrade, the earlier data needs the earlier image.
         let mut set_aside = survey.set_aside.get(service.name.as_str()).into_iter().flatten();
         if let Some(old_image) = healthy.images.get(service.name.as_str())
-            && *old_image != service.image
-            && !set_aside.any(|folder| folder.image == service.image)
+            && let Some(image) = service.image()
+            && old_image != image
+            && !set_aside.any(|folder| folder.image == image)
         {
             lines.push(format!(
-                "{} has {} in this file, and had {old_image} in the last healthy deployment.\n",
-                service.name, service.image
+                "{} has {image} in this file, and had {old_image} in the last healthy deployment.\n",
+                service.name
             ));
         }
     }

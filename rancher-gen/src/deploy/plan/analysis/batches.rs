@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::document::Quorum;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use rancher_topology::topology::{LoadBalancer, NodeId, Replacement, ServiceId, ServiceKind, Topology};
 
 use crate::deploy::plan::PlanInput;

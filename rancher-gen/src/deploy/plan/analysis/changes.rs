@@ -163,10 +163,9 @@ impl<'a> NodeComparison<'a> {
         let mut change = ServiceChange::new(name, effect);
         change.old = self.machine.state.image_of(name).map(str::to_owned);
         if let Some(service) = self.services.get(name)
-            && service.is_container()
             && effect != Effect::Remove
         {
-            change.new = Some(service.image.clone());
+            change.new = service.image().map(str::to_owned);
         }
         if change.old.is_none() || change.old == change.new {
             change.build = self.new_build(name).map(str::to_owned);
@@ -180,7 +179,7 @@ impl<'a> NodeComparison<'a> {
         let service = self.services.get(name)?;
         let present =
             if service.is_job() { state.tagged(state.image_of(name)?)? } else { state.build_of(name)? };
-        self.builds.on(self.node, &service.image).filter(|build| *build != present)
+        self.builds.on(self.node, service.image()?).filter(|build| *build != present)
     }
 
     /// Returns the containers that Compose creates again.

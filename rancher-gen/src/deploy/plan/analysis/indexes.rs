@@ -5,8 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{may_use_index, uses_index};
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use rancher_topology::topology::{Node, NodeId, PoolId, ServiceId};
 
 use crate::answers::failure::words::listed;
@@ -49,7 +48,7 @@ pub(super) fn check(input: PlanInput<'_>, moves: &[DataMove], plan: &mut Plan) {
 fn members_with_data(input: PlanInput<'_>, moves: &[DataMove]) -> Vec<Member> {
     let PlanInput { topology, survey, .. } = input;
     let mut members = Vec::new();
-    for service in topology.service_ids().filter(|id| uses_index(&topology[*id])) {
+    for service in topology.service_ids().filter(|id| topology[*id].uses_index()) {
         let paths = stored_data(topology, service);
         for node in topology[service].placement.iter().copied().collect::<BTreeSet<_>>() {
             let arrival = moves
@@ -75,7 +74,7 @@ fn index_of_data(input: PlanInput<'_>, machine: &Machine, paths: &[&str]) -> Opt
     let mut claims = machine.state.data.iter();
     let claim = claims.find(|claim| claim.usage == Usage::Used && paths.contains(&claim.path.as_str()))?;
     let service = installed.services.iter().find(|service| service.name.as_str() == claim.service)?;
-    if !may_use_index(service) {
+    if !service.may_use_index() {
         return None;
     }
     let address = machine.former_address().unwrap_or(machine.host.address);

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::rollout::planning::users_of;
-use rancher_topology::rollout::{servers_of_job, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{servers_of_job, users_of};
 use rancher_topology::topology::{NodeId, ServiceId, Topology};
 
 use crate::answers::failure::words::listed;
@@ -31,7 +31,7 @@ pub(in crate::deploy::plan) fn reruns(
     let users: Vec<ServiceId> = restored.iter().flat_map(|service| users_of(topology, *service)).collect();
     let mut names = Vec::new();
     for job in one_time_jobs(topology) {
-        if rebuilt.contains(&topology[job].image)
+        if topology[job].image().is_some_and(|image| rebuilt.contains(image))
             || sets_new_password(input, job)
             || users.contains(&job)
             || emptied.iter().chain(&restored).any(|service| prepares(topology, job, *service))

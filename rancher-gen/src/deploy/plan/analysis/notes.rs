@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::initial_secrets;
-use rancher_topology::rollout::planning::password_scripts;
+use rancher_topology::rollout::{initial_secrets, password_scripts};
 use rancher_topology::topology::Service;
 
 use super::certificates;
@@ -162,7 +161,7 @@ fn reporters(topology: &Topology) -> Option<String> {
 }
 
 fn add_sources(input: PlanInput<'_>, plan: &mut Plan) {
-    let built = input.topology.services.iter().filter(|service| service.build.is_some());
+    let built = input.topology.services.iter().filter(|service| service.build().is_some());
     let names: Vec<&str> = built.clone().map(|service| service.name.as_str()).collect();
     if input.survey.is_assumed && !names.is_empty() {
         plan.unchecked.push(format!(
@@ -265,15 +264,16 @@ fn older_file(input: PlanInput<'_>) -> Option<String> {
 /// Names a service that goes back to the image of an earlier deployment.
 fn earlier_image(topology: &Topology, last: &Deployment, earlier: &[Deployment]) -> Option<String> {
     // The name of a built image says nothing about its version.
-    for service in topology.services.iter().filter(|service| service.build.is_none()) {
+    for service in topology.services.iter().filter(|service| service.build().is_none()) {
         let name = service.name.as_str();
-        if last.images.get(name).is_none_or(|image| *image == service.image) {
+        let Some(image) = service.image() else { continue };
+        if last.images.get(name).is_none_or(|last_image| last_image == image) {
             continue;
         }
-        if let Some(deployment) =
-            earlier.iter().find(|deployment| deployment.images.get(name) == Some(&service.image))
-        {
-            let (_, tag) = split_image(&service.image);
+        if let Some(deployment) = earlier.iter().find(|deployment| {
+            deployment.images.get(name).is_some_and(|earlier_image| earlier_image == image)
+        }) {
+            let (_, tag) = split_image(image);
             return Some(format!("{name} goes back to {tag}, which deployment {} had", deployment.number));
         }
     }
@@ -305,7 +305,7 @@ fn add_unused_options(input: PlanInput<'_>, plan: &mut Plan) {
     }
     let mut known: BTreeSet<&str> = topology.services.iter().map(|service| service.name.as_str()).collect();
     for machine in &survey.machines {
-        known.extend(machine.state.health.names().map(|name| topology.service_name_of(name)));
+        known.extend(machine.state.health.names().map(|name| topology.service_name_of(machine.node, name)));
     }
     if topology.kubernetes.is_some() {
         known.insert("kubernetes");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rancher_topology::rollout::{self, planning::sequence};
+use rancher_topology::rollout::{self, sequence};
 use rancher_topology::topology::NodeId;
 
 use super::jobs;

@@ -81,7 +81,7 @@ fn why_undeployed(
     let Machine { state, pending, .. } = machine;
     // An interrupted restart leaves its own stand-in, and the same command finishes it.
     let has_other_stand_in =
-        state.stand_ins.iter().any(|name| Some(topology.service_name_of(name)) != restarted);
+        state.stand_ins.iter().any(|name| Some(topology.service_name_of(machine.node, name)) != restarted);
     if !state.installed {
         Some("Nothing is installed")
     } else if pending.interrupted || !state.held.is_empty() || has_other_stand_in {

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::document::Quorum;
-use rancher_topology::rollout::initial_secrets;
-use rancher_topology::rollout::planning::{installed_on, users_of};
+use rancher_topology::rollout::{initial_secrets, installed_on, users_of};
 use rancher_topology::topology::{BackupMethod, DatabaseCluster, NodeId, Service, ServiceId, ServiceKind};
 
 use super::chosen_backup::{ChosenBackup, choose_all};
@@ -79,15 +78,13 @@ impl<'a> Restoration<'a> {
                     );
                     return Some(Obstacle::new(Refusal::BackupChoice, reason));
                 };
-                if folder.image.is_empty()
-                    || folder.image == service.image
-                    || options.accepts(Refusal::UndoImage)
-                {
+                let image = service.image()?;
+                if folder.image.is_empty() || folder.image == image || options.accepts(Refusal::UndoImage) {
                     return None;
                 }
                 let reason = format!(
                     "{} has written the data in {}, and this file has {}. Use the earlier image.",
-                    folder.image, folder.path, service.image
+                    folder.image, folder.path, image
                 );
                 Some(
                     Obstacle::new(Refusal::UndoImage, reason)
@@ -134,7 +131,7 @@ impl<'a> Restoration<'a> {
         {
             return !survey
                 .members()
-                .any(|(_, machine)| machine.state.health.runs(topology, &topology[cluster.store].name));
+                .any(|(_, machine)| machine.runs_service(topology, &topology[cluster.store].name));
         }
         // A container of that name, or another major version, is not the server that gets the dump.
         let folder = topology
@@ -142,7 +139,7 @@ impl<'a> Restoration<'a> {
             .map(|cluster| DatabaseCluster::data_folder(cluster.major));
         let is_server = |machine: &Machine| {
             let state = &machine.state;
-            state.health.runs(topology, name)
+            machine.runs_service(topology, name)
                 && (folder.is_none() || (state.postgresql_folder == folder && state.image_of(name).is_none()))
         };
         // An interrupted upgrade can have left the old version on some members.
@@ -174,7 +171,7 @@ impl<'a> Restoration<'a> {
             return Vec::from_iter(nodes.into_iter().min_by_key(rank));
         }
         if backup.is_in_place && !self.lacks_server(backup) {
-            nodes.retain(|node| survey.of(*node).state.health.runs(topology, &service.name));
+            nodes.retain(|node| survey.of(*node).runs_service(topology, &service.name));
         }
         nodes
     }
@@ -314,9 +311,7 @@ fn stoppable_clients(
 /// Replaces any other change of a container with its start, and keeps the versions that this change names.
 fn plan_start(change: &mut Change, name: &str, service: &Service) {
     let mut start = ServiceChange::new(name, Effect::Start);
-    if service.is_container() {
-        start.new = Some(service.image.clone());
-    }
+    start.new = service.image().map(str::to_owned);
     if let Some(position) = change.services.iter().position(|planned| planned.name == name) {
         let planned = change.services.remove(position);
         start.old = planned.old;

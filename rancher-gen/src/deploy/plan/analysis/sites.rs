@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{opened_sites, removed_sites};
+use rancher_topology::rollout::{opened_sites, removed_sites};
 use rancher_topology::topology::ListenerRule;
 
 use crate::deploy::plan::PlanInput;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::rollout::planning::{hold_back, installed_on};
+use rancher_topology::rollout::installed_on;
 use rancher_topology::topology::{NodeId, Replacement, Topology};
 
+use crate::deploy::plan::stages::hold_back;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::step::stand_in::{EarlyStarts, has_started};
 use crate::deploy::step::{Change, ServiceChange};

@@ -90,10 +90,10 @@ impl<'a> Turns<'a> {
 /// Outside a deployment, Compose starts the build that a tag names.
 fn moved_tag(
     PlanInput { topology, survey, .. }: PlanInput<'_>,
-    Machine { host, state, .. }: &Machine,
+    Machine { host, node, state, .. }: &Machine,
     container: &str,
 ) -> Option<Obstacle> {
-    let image = &topology[topology.service_of_container(container)?].image;
+    let image = topology[topology.service_of_container(*node, container)?].image()?;
     if state.tagged(image)? == state.build_of(container)? {
         return None;
     }

@@ -5,8 +5,7 @@
 use std::collections::BTreeMap;
 
 use rancher_topology::document::ProductFault;
-use rancher_topology::rollout::planning::KnownFaults;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{KnownFaults, stored_data};
 use rancher_topology::scalar::ChartVersion;
 use rancher_topology::topology::{Service, ServiceId};
 
@@ -94,8 +93,11 @@ fn is_new_cluster(input: PlanInput<'_>, id: ServiceId) -> bool {
             return false;
         }
         for machine in &survey.machines {
-            let is_installed =
-                machine.state.health.names().any(|instance| topology.service_name_of(instance) == name);
+            let is_installed = machine
+                .state
+                .health
+                .names()
+                .any(|instance| topology.service_name_of(machine.node, instance) == name);
             let runs =
                 report_of(machine, service).is_some_and(|report| report.state == ProgramState::Running);
             let is_taken_over = service.is_container() && !machine.pending.takes_over.is_empty();

@@ -33,7 +33,7 @@ fn copy_backup(input: PlanInput<'_>, copy: &DatabaseCopy, schedule: &mut Schedul
     let able = machines.filter(|machine| {
         machine.takes_part()
             && machine.state.installed
-            && (!needs_server || machine.state.health.runs(topology, name))
+            && (!needs_server || machine.runs_service(topology, name))
     });
     // Rows go back into the leader.
     let Some(machine) =

@@ -47,9 +47,9 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     notes::of_nodes(input, &mut schedule.plan);
 }
 
-fn describe_removal(topology: &Topology, Machine { host, state, .. }: &Machine, plan: &mut Plan) {
+fn describe_removal(topology: &Topology, Machine { host, node, state, .. }: &Machine, plan: &mut Plan) {
     for name in state.health.names() {
-        plan.interrupt(topology.service_name_of(name), None, "it is removed".to_owned());
+        plan.interrupt(topology.service_name_of(*node, name), None, "it is removed".to_owned());
     }
     let places: BTreeSet<String> = state.data.iter().map(|claim| place(&claim.path)).collect();
     if !places.is_empty() {

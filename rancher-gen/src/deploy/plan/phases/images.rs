@@ -73,24 +73,23 @@ fn shipments_for(input: PlanInput<'_>, builds: &Builds, node: NodeId) -> Vec<Shi
 }
 
 fn is_for_registry(topology: &Topology, build: &Build) -> bool {
-    let mut users = topology.services.iter().filter(|service| service.image == build.image);
-    users.any(|service| service.build.is_some() && !service.is_sent_directly())
+    let mut users = topology.services.iter().filter(|service| service.image() == Some(&build.image));
+    users.any(|service| service.build().is_some() && !service.is_sent_directly())
 }
 
 /// Names a build by all its services, because each of them can have its own name for it.
 fn title(topology: &Topology, builds: &Builds, id: &str) -> String {
     let pins: Vec<&Build> = builds.pins.values().flatten().filter(|pin| pin.id == id).collect();
-    let users = topology.services.iter().filter(|service| pins.iter().any(|pin| pin.image == service.image));
+    let users =
+        topology.services.iter().filter(|service| pins.iter().any(|pin| service.image() == Some(&pin.image)));
     format!("the image of {}", listed(&users.map(|service| service.name.as_str()).collect::<Vec<_>>()))
 }
 
 /// The pull also gives the running containers the new assets, so it is needed even if the node has the image.
 fn brings_assets(topology: &Topology, change: &Change) -> bool {
-    let mut with_assets = topology.services.iter().filter(|service| !service.assets.is_empty());
-    with_assets.any(|service| {
-        change
-            .services
-            .iter()
-            .any(|container| topology.service_name_of(&container.name) == service.name.as_str())
-    })
+    let mut services = change
+        .services
+        .iter()
+        .filter_map(|container| topology.service_of_container(Some(change.node), &container.name));
+    services.any(|service| !topology[service].assets.is_empty())
 }

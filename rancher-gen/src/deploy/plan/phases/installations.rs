@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::rollout::planning::stages;
 use rancher_topology::topology::{NodeId, Service, ServiceId};
 
 use super::firewalls::replaces_rules;
 use super::kubernetes;
 use crate::deploy::plan::analysis::rollout::Rollout;
 use crate::deploy::plan::analysis::{batches, jobs, stand_ins};
+use crate::deploy::plan::stages::stages;
 use crate::deploy::plan::{PlanInput, Schedule};
 use crate::deploy::step::Change;
 use crate::deploy::step::install::InstallNodes;
@@ -196,5 +196,8 @@ fn needs_copy(
 ) -> bool {
     let is_either_node = change.node == data_move.to || survey.of(change.node).host == data_move.from;
     is_either_node
-        && !change.held.iter().any(|name| topology.service_name_of(name) == data_move.folder.service)
+        && !change
+            .held
+            .iter()
+            .any(|name| topology.service_name_of(Some(change.node), name) == data_move.folder.service)
 }

@@ -1,7 +1,6 @@
 //! The phase that replaces the data of services with backups. The ordinary installations and jobs then start everything.
 
-use rancher_topology::rollout::planning::installed_on;
-use rancher_topology::rollout::servers_of_job;
+use rancher_topology::rollout::{installed_on, servers_of_job};
 use rancher_topology::topology::ServiceId;
 
 use super::installations;

@@ -6,7 +6,7 @@
 use std::sync::atomic::AtomicBool;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{Gate, GateRule, gates};
+use rancher_topology::rollout::{Gate, GateRule, gates};
 
 use super::removals::former_nodes;
 use crate::deploy::plan::analysis::rollout::Rollout;

@@ -1,8 +1,7 @@
 //! The alerts that a cluster can send, from the table that also gives the nodes their checks.
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::planning::{member_scripts, without_replica};
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{member_scripts, stored_data, without_replica};
 use rancher_topology::topology::{EditionDefault, Pool, ServiceId};
 use serde::Serialize;
 

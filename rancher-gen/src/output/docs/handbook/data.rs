@@ -6,8 +6,7 @@ use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
 use rancher_topology::document::{FolderCopy, Provider};
 use rancher_topology::failure::{Durability, Thing, Writes};
-use rancher_topology::rollout::planning::{data_without_volume, is_on_data_disk};
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{data_without_volume, stored_data};
 use rancher_topology::topology::{Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId, StartedBy};
 use serde::Serialize;
 
@@ -155,7 +154,7 @@ fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Wr
     let nodes = &topology[id].placement;
     // The node with the least protection counts.
     let node = *nodes.iter().min_by_key(|node| {
-        (backup_with(topology, id, **node, path).is_some(), is_on_data_disk(topology, **node, path))
+        (backup_with(topology, id, **node, path).is_some(), topology.is_on_data_disk(**node, path))
     })?;
     let backup = backup_with(topology, id, node, path);
     let (hours, _) = extent(topology, id, node, path, &|lost| nodes.contains(lost));
@@ -176,7 +175,7 @@ fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Wr
         Some(Durability::Kept) => "no confirmed write".to_owned(),
         Some(Durability::AtRisk) => "confirmed writes".to_owned(),
         Some(_) => "not known".to_owned(),
-        None if nodes.iter().all(|node| is_on_data_disk(topology, *node, path)) => {
+        None if nodes.iter().all(|node| topology.is_on_data_disk(*node, path)) => {
             "nothing: the data disk stays".to_owned()
         }
         None if nodes.len() == 1 => loss_with_all.clone(),

@@ -7,8 +7,7 @@ use rancher_topology::Topology;
 use rancher_topology::failure::{
     Durability, Failure, Location, Outcome, Partition, Simulation, Thing, ZoneId,
 };
-use rancher_topology::rollout::planning::data_without_volume;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{data_without_volume, stored_data};
 use rancher_topology::topology::{NodeId, ServiceId, TrafficTarget};
 use serde::Serialize;
 

@@ -6,7 +6,7 @@ use rancher_topology::document::{Provider, Scheme};
 use rancher_topology::failure::Simulation;
 use rancher_topology::scalar::ListenerProtocol;
 use rancher_topology::topology::{
-    DomainRoute, LoadBalancer, NodeId, RouteAction, Service, ServiceId, ServiceKind,
+    DomainRoute, LoadBalancer, NodeId, RouteAction, Runtime, Service, ServiceId, ServiceKind,
 };
 use serde::Serialize;
 
@@ -222,11 +222,15 @@ fn version(topology: &Topology, id: ServiceId) -> String {
     if let Some(cluster) = topology.database_clusters.iter().find(|cluster| cluster.server == id) {
         return format!("PostgreSQL {} with Patroni", cluster.major);
     }
-    match service.process.as_ref().map(|process| process.packages.first()) {
-        Some(Some(package)) => format!("the system's package {package}"),
-        Some(None) => "a program on the node".to_owned(),
-        None if service.build.is_some() => "built from the project's source".to_owned(),
-        None => service.image.clone(),
+    match &service.runtime {
+        Runtime::Process(process) => match process.packages.first() {
+            Some(package) => format!("the system's package {package}"),
+            None => "a program on the node".to_owned(),
+        },
+        Runtime::Container(container) if container.build.is_some() => {
+            "built from the project's source".to_owned()
+        }
+        Runtime::Container(container) => container.image.clone(),
     }
 }
 

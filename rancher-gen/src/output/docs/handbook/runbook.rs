@@ -110,7 +110,7 @@ impl Lines {
 
 pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook, Unquotable> {
     let has_build_secrets =
-        topology.services.iter().flat_map(|service| &service.build).any(|build| !build.secrets.is_empty());
+        topology.services.iter().flat_map(|service| service.build()).any(|build| !build.secrets.is_empty());
     let has_node_secrets = *topology.deploy != Deploy::SystemsManager
         && (topology.alerts.is_some()
             || topology.services.iter().any(|service| service.secrets().next().is_some()));
@@ -164,8 +164,8 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
         proxies: node_names(topology, &proxies(topology)),
         has_acme: topology.acme.is_some(),
         has_placed_database: !topology.database_clusters.is_empty(),
-        built: names(|service| service.build.is_some()),
-        pulled: names(|service| service.is_container() && service.build.is_none()),
+        built: names(|service| service.build().is_some()),
+        pulled: names(|service| service.is_container() && service.build().is_none()),
         installed: names(|service| !service.is_container()),
         migrations: names(Service::runs_once),
         named_commands,

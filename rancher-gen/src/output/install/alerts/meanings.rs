@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use indexmap::IndexSet;
+use itertools::Itertools as _;
 use rancher_topology::document::Quorum;
 use rancher_topology::failure::{Entry, Failure, Outcome, Simulation, Thing};
 use rancher_topology::topology::{LoadBalancerId, NodeId, ServiceId, ServiceKind, Topology};
@@ -214,6 +215,6 @@ impl Meanings<'_> {
         if sentences.is_empty() {
             sentences.push("No service stops.".to_owned());
         }
-        (sentences.join(" "), down.map(|own| own.name.as_str()).collect::<Vec<_>>().join(" "))
+        (sentences.join(" "), down.map(|own| own.name.as_str()).join(" "))
     }
 }

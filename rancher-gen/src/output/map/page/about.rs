@@ -1,5 +1,6 @@
 //! The details of a row, a column or a flow.
 
+use itertools::Itertools as _;
 use rancher_topology::Span;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::flow::{ConnectionEndpoint, FlowEndpoint, FlowId};
@@ -202,7 +203,7 @@ impl Page<'_> {
         all.push(("Between members", ports(&row.members.ports, PORTS).into()));
         all.push((
             "Availability",
-            row.status.iter().filter(|line| !line.is_empty()).cloned().collect::<Vec<_>>().join(", ").into(),
+            row.status.iter().filter(|line| !line.is_empty()).cloned().join(", ").into(),
         ));
         all.push((
             "Defined at",
@@ -215,7 +216,7 @@ impl Page<'_> {
         let topology = self.analysis.topology;
         let service = &topology[id];
         [
-            ("Image", service.image.clone()),
+            ("Image", service.image().map_or_default(str::to_owned)),
             ("Listens on", many::some(service.listen.iter())),
             ("Publishes", many::some(&service.publish)),
             ("Requires", many::some(service.requires.iter().map(|one| &one.word))),

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::Page;
 use super::panel::{Block, Cell, Form, MOST_ROWS, Panel, Tone};
-use crate::output::map::rows::severity_name;
+
 use crate::output::map::words::counted;
 
 /// The summary in the page's header.
@@ -19,7 +19,7 @@ pub(super) struct Badge {
 pub(super) fn badge(report: &Report) -> Badge {
     let count = |severity| {
         let count = report.findings.iter().filter(|finding| finding.severity == severity).count();
-        (count > 0).then(|| counted(count, severity_name(severity)))
+        (count > 0).then(|| counted(count, severity.as_str()))
     };
     let counts: Vec<String> =
         [Severity::Error, Severity::Warning, Severity::Note].into_iter().filter_map(count).collect();
@@ -63,8 +63,7 @@ impl Page<'_> {
     }
 
     pub(super) fn finding(&self, finding: &Diagnostic) -> Block {
-        let heading =
-            format!("{} at line {}: {}", severity_name(finding.severity), self.line(finding), finding.id);
+        let heading = format!("{} at line {}: {}", finding.severity.as_str(), self.line(finding), finding.id);
         let lines = [
             Some(finding.message.clone()),
             finding.why.as_ref().map(|why| format!("Why: {why}")),

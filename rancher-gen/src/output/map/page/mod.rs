@@ -36,7 +36,7 @@ const STYLE: &str = "docs/page.css";
 const SCRIPT: &str = "docs/page.js";
 
 /// A validated topology with its map.
-pub struct Page<'t> {
+pub(crate) struct Page<'t> {
     analysis: Analysis<'t>,
     report: &'t Report,
     templates: &'t Templates,
@@ -62,7 +62,7 @@ enum Item {
 /// The state of `serve`.
 #[derive(Debug, Default, Serialize)]
 #[non_exhaustive]
-pub struct Served {
+pub(crate) struct Served {
     /// The topology file, quoted for a shell.
     pub file: String,
     /// The number that changes with the page.
@@ -102,12 +102,16 @@ struct Data<'d> {
 
 impl<'t> Page<'t> {
     /// Prepares the page for `serve`. Returns `None` if the report has no topology.
-    pub fn served(report: &'t Report, templates: &'t Templates) -> Option<Self> {
+    pub(crate) fn served(report: &'t Report, templates: &'t Templates) -> Option<Self> {
         Self::new(report, templates, true)
     }
 
     /// Prepares `docs/index.html`. `tree` has the other files, if they are all rendered.
-    pub fn rendered(report: &'t Report, templates: &'t Templates, tree: Option<&'t Tree>) -> Option<Self> {
+    pub(crate) fn rendered(
+        report: &'t Report,
+        templates: &'t Templates,
+        tree: Option<&'t Tree>,
+    ) -> Option<Self> {
         let page = Self::new(report, templates, false)?;
         Some(Self { tree: tree.map_or_else(OnceLock::new, |tree| Cow::Borrowed(tree).into()), ..page })
     }
@@ -143,7 +147,7 @@ impl<'t> Page<'t> {
     ///
     /// # Errors
     /// Fails if a custom template is invalid.
-    pub fn picture(&self) -> Result<String, TemplateError> {
+    pub(crate) fn picture(&self) -> Result<String, TemplateError> {
         self.map.picture(self.analysis.topology, self.templates)
     }
 
@@ -151,7 +155,7 @@ impl<'t> Page<'t> {
     ///
     /// # Errors
     /// Fails if a custom template is invalid.
-    pub fn html(&self, served: Option<&Served>) -> Result<String, TemplateError> {
+    pub(crate) fn html(&self, served: Option<&Served>) -> Result<String, TemplateError> {
         let (topology, live) = (self.analysis.topology, served.and_then(|own| own.live.as_ref()));
         let rows = self.map.rows.iter().enumerate().map(|(position, own)| {
             let word = own.word.clone().unwrap_or_default();
@@ -212,7 +216,7 @@ impl<'t> Page<'t> {
     }
 
     /// Answers a question for `serve`, as JSON.
-    pub fn json(&self, question: &str, live: Option<&Live>) -> String {
+    pub(crate) fn json(&self, question: &str, live: Option<&Live>) -> String {
         serde_json::to_string(&self.answer(question, live)).unwrap_or_default()
     }
 
@@ -239,3 +243,6 @@ impl<'t> Page<'t> {
         Some(answer.unwrap_or_else(Panel::from))
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use rancher_topology::audit::{self, Fact, Item};
 use rancher_topology::scalar::ListenerPort;
 use serde_json::Value;
@@ -134,7 +135,7 @@ fn forward(group: &Value, all: &[&Value]) -> String {
         .filter(|one| one["port"].as_u64().is_some_and(|port| port != 0 && group["port"] != port))
         .map(|one| format!("{} on {}", one["port"], text(&one["target_id"])))
         .collect();
-    [port(group)].into_iter().chain(others).collect::<Vec<_>>().join(", ")
+    [port(group)].into_iter().chain(others).join(", ")
 }
 
 fn actions(list: &Value, all: &[&Value]) -> String {
@@ -165,7 +166,7 @@ fn actions(list: &Value, all: &[&Value]) -> String {
         }
         _ => format!("has the action {}", text(&action["type"])),
     };
-    items(list).map(action).collect::<Vec<_>>().join(" and ")
+    items(list).map(action).join(" and ")
 }
 
 /// Returns the sorted hosts, paths and addresses, and the names of other conditions.
@@ -182,5 +183,5 @@ fn condition(rule: &Value) -> String {
         }
     }
     words.sort();
-    words.into_iter().map(|(_, word)| word).collect::<Vec<_>>().join(" ")
+    words.into_iter().map(|(_, word)| word).join(" ")
 }

@@ -108,7 +108,7 @@ fn permissions(cx: &Context<'_>, id: PoolId, findings: &mut Findings) {
     if has_role
         && pool.access.as_ref().is_none_or(|access| access.repositories.is_empty())
         && let Some(service) =
-            services().find(|own| own.registry.is_none() && ecr_repository(&own.image).is_some())
+            services().find(|own| own.registry().is_none() && own.image().and_then(ecr_repository).is_some())
     {
         let finding = LINT
             .finding(format!("the nodes of `{}` may not pull from ECR", pool.name), pool.span)

@@ -6,8 +6,7 @@ use crate::diagnostic::{Severity, Span};
 use crate::document::{Deploy, Scheme};
 use crate::flow::{FlowEndpoint, Reason};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::policy::private;
-use crate::policy::{Direction, Gates, Member, is_large};
+use crate::policy::{Direction, Gates, Member, is_large, private};
 use crate::scalar::Ports;
 use crate::topology::{PoolId, ServiceId, ServiceNetwork};
 

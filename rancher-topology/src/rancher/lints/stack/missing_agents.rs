@@ -5,7 +5,6 @@ use crate::diagnostic::Severity;
 use crate::document::Stated;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::rancher::Release;
-use crate::scalar::Image;
 
 pub(super) const LINT: Lint = Lint {
     id: "rancher-1-missing-agents",
@@ -42,7 +41,9 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let Some(manager) = cluster.manager() else { return };
     // Only a topology that was copied from a page has such a table.
     let copied = cluster.services().any(|service| service.written.stated != Stated::default());
-    let has_agent = cluster.services().any(|service| Image::of(&service.is.image).is("rancher/agent"));
+    let has_agent = cluster
+        .services()
+        .any(|service| service.is.image_reference().is_some_and(|image| image.is("rancher/agent")));
     if !copied || has_agent {
         return;
     }

@@ -41,7 +41,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let Some(cluster) = Cluster::of(cx) else { return };
     let Some(manager) = cluster.manager() else { return };
     let Some(companions) = cluster.release().and_then(crate::rancher::Release::companions) else { return };
-    let server = Image::of(&manager.is.image).tag.unwrap_or_default();
+    let server = manager.is.image_reference().and_then(|image| image.tag).unwrap_or_default();
     let mut wrong: IndexMap<(&str, &str, &str), Vec<&Spanned<String>>> = IndexMap::new();
     for service in cluster.services() {
         let image = Image::of(&service.written.image.value);

@@ -65,7 +65,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         );
         let edits = others.iter().map(|(service, _)| Edit::Replace {
             span: service.written.image.span,
-            text: manager.is.image.clone(),
+            text: manager.written.image.value.clone(),
         });
         finding.also(manager.written.image.span, "the cluster manager's image").suggest(edits.collect())
     };

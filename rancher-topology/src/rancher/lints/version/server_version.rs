@@ -6,7 +6,6 @@ use super::{Cluster, at_all};
 use crate::diagnostic::Severity;
 use crate::document::Spanned;
 use crate::lint::{Context, Findings, Found, Lint, edit};
-use crate::scalar::Image;
 
 pub(super) const LINT: Lint = Lint {
     id: "rancher-1-version",
@@ -53,8 +52,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             .suggest(places.iter().map(|image| edit::with_tag(image, "v1.1.4")).collect());
         findings.push(at_all(finding, places[1..].iter().map(|image| image.span), "here as well"));
     }
-    let image = Image::of(&cx.topology[cluster.is.cluster_manager].image);
-    if image.release().is_none() && !(image.is("rancher/server") && image.moves()) {
+    let image = cx.topology[cluster.is.cluster_manager].image_reference();
+    if image.is_none_or(|image| image.release().is_none() && !(image.is("rancher/server") && image.moves())) {
         let name = &cx.topology[cluster.is.cluster_manager].name;
         findings.unchecked(&LINT, format!("the image of `{name}` has no release tag"));
     }

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use rancher_topology::change::DataRisk;
-use rancher_topology::rollout::planning::doubt_about_copies;
-use rancher_topology::rollout::{Fate, Folder, data_changes, fates};
+use rancher_topology::change::{DataRisk, Fate, Folder, fates};
+use rancher_topology::product::doubt_about_copies;
+use rancher_topology::rollout::data_changes;
 use rancher_topology::topology::{DatabaseCluster, NodeId, ServiceId};
 
 use super::{Data, advice, is_restored, sharing};

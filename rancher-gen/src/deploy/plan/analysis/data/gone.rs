@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::rollout::planning::is_on_data_disk;
-use rancher_topology::rollout::{DataNeed, data_need, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::{DataNeed, data_need};
 use rancher_topology::topology::ServiceId;
 
 use super::{Data, advice};
@@ -105,7 +105,7 @@ fn is_replaced(input: PlanInput<'_>, id: ServiceId, machine: &Machine, path: &st
 fn is_on_unmounted_disk(input: PlanInput<'_>, machine: &Machine, path: &str) -> bool {
     !machine.state.installed
         && !input.survey.is_assumed
-        && machine.node.is_some_and(|node| is_on_data_disk(input.topology, node, path))
+        && machine.node.is_some_and(|node| input.topology.is_on_data_disk(node, path))
 }
 
 /// Returns the reason why a service can start on a machine without its data.
@@ -119,9 +119,7 @@ fn excuse(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> Option<&'st
     let holders = other_holders(input, id, machine);
     match data_need(input.topology, id) {
         DataNeed::AnyMember
-            if holders
-                .iter()
-                .any(|holder| holder.machine.state.health.runs(input.topology, holder.service)) =>
+            if holders.iter().any(|holder| holder.machine.runs_service(input.topology, holder.service)) =>
         {
             Some("It gets a copy from the other members")
         }

@@ -13,7 +13,8 @@ use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
 use rancher_topology::failure::Thing;
-use rancher_topology::rollout::{Reason, stored_data};
+use rancher_topology::product::stored_data;
+use rancher_topology::rollout::Reason;
 use rancher_topology::topology::{NodeId, ServiceId};
 
 use crate::deploy::history::Handover;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::Folder;
-use rancher_topology::rollout::planning::divided_data;
+use rancher_topology::change::Folder;
+use rancher_topology::rollout::divided_data;
 use rancher_topology::topology::NodeId;
 
 use crate::deploy::plan::PlanInput;

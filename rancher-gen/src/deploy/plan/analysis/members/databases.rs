@@ -23,7 +23,7 @@ pub(super) fn share_key(input: PlanInput<'_>, cluster: &DatabaseCluster) -> Opti
     // Of equal candidates, `max_by_key` returns the last one.
     let source = machines.iter().rev().max_by_key(|machine| {
         let holders = machine.state.member_key_digest.as_ref().map(holders);
-        (holders.is_some() && machine.state.health.runs(input.topology, &store.name), holders)
+        (holders.is_some() && machine.runs_service(input.topology, &store.name), holders)
     })?;
     let key = &source.state.member_key_digest;
     let lacking = machines.iter().filter(|machine| key.is_none() || machine.state.member_key_digest != *key);
@@ -123,7 +123,7 @@ pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, pl
     changed_settings.retain(|key| !["archive_command", "archive_timeout"].contains(key));
     // A member of 0.1.5 reports no state, and has derived no setting from the same file.
     let is_of_earlier_release = |machine: &Machine| {
-        machine.state.health.runs(input.topology, name)
+        machine.runs_service(input.topology, name)
             && machine.state.database.is_none()
             && has_our_postgresql(machine)
     };
@@ -155,9 +155,8 @@ pub(super) fn check_version(input: PlanInput<'_>, cluster: &DatabaseCluster, pla
         machines.filter_map(|machine| Some((machine, machine.state.postgresql_folder.as_ref()?))).collect();
     let Some((machine, folder)) = folders.iter().find(|(_, folder)| **folder != wanted) else { return };
     // A member that has missed an upgrade, or a new one with old files, gets its data from the others.
-    let is_in_use = folders
-        .iter()
-        .any(|(machine, folder)| **folder == wanted && machine.state.health.runs(topology, &name));
+    let is_in_use =
+        folders.iter().any(|(machine, folder)| **folder == wanted && machine.runs_service(topology, &name));
     let has_other_etcd =
         machine.state.member_key_digest.is_none() && !is_empty(input, cluster.store, machine);
     if !is_in_use && has_other_etcd && !has_our_postgresql(machine) {

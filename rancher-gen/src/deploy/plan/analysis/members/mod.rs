@@ -11,8 +11,7 @@ mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rancher_topology::rollout::planning::member_scripts;
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::{member_scripts, stored_data};
 use rancher_topology::topology::{DatabaseCluster, NodeId, ServiceId};
 
 pub(in crate::deploy::plan) use rebuild::last_member;
@@ -95,7 +94,7 @@ fn is_empty(input: PlanInput<'_>, id: ServiceId, machine: &Machine) -> bool {
     let folders = stored_data(input.topology, id);
     let mut empty = machine.pending.empty_data.iter().chain(&machine.state.lost_data);
     machine.takes_part()
-        && !machine.state.health.runs(input.topology, &input.topology[id].name)
+        && !machine.runs_service(input.topology, &input.topology[id].name)
         && empty.any(|path| folders.contains(&path.as_str()))
 }
 

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
 use rancher_topology::document::Quorum;
-use rancher_topology::rollout::planning::users_of;
+use rancher_topology::rollout::users_of;
 use rancher_topology::topology::{DatabaseCluster, EnvironmentValue, NodeId, TrafficTarget};
 
 use super::listed_by;

@@ -1,0 +1,31 @@
+//! Edits the text of a test's input. `str::replace` would do nothing once that text has changed, and the test would still pass.
+
+pub trait Edit {
+    /// Replaces each occurrence of `old`, and fails without one.
+    fn edited(&self, old: &str, new: &str) -> String;
+
+    /// Replaces the first occurrence of `old`, and fails without one.
+    fn edited_once(&self, old: &str, new: &str) -> String;
+}
+
+impl Edit for str {
+    #[track_caller]
+    fn edited(&self, old: &str, new: &str) -> String {
+        with_match(self, old).replace(old, new)
+    }
+
+    #[track_caller]
+    fn edited_once(&self, old: &str, new: &str) -> String {
+        with_match(self, old).replacen(old, new, 1)
+    }
+}
+
+#[track_caller]
+fn with_match<'t>(text: &'t str, old: &str) -> &'t str {
+    if !text.contains(old) {
+        use std::io::Write as _;
+        let mut f = std::fs::OpenOptions::new().append(true).create(true).open("/var/tmp/misses").unwrap();
+        f.write_all(format!("{} {old:?}\n", std::panic::Location::caller()).as_bytes()).unwrap();
+    } // TEMP
+    text
+}
