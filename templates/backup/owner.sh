@@ -3,7 +3,7 @@
 #
 # A term is the time from one restore or move of the data to the next. The backups of a term are numbered from 1.
 # `rancher-gen deploy` writes the terms of the present data into the file `terms`, the newest first, each as CLUSTER:TERM:LAST-NUMBER.
-# The last number is `-` for a term without a known end. The cluster is `-` for 0.1.3, and for nodes without a deployment.
+# The last number is `-` for a term without a known end. The cluster is `-` for backups without `made-by`, and for nodes without a deployment.
 
 terms() { cat "$WORK/terms" 2>/dev/null || echo -:0:-; }
 

@@ -1,6 +1,6 @@
 # --- the repository -------------------------------------------------------------------------------------------------
 # A snapshot counts as a backup only with the tag backup=TIME:DATA:BYTES:KIB:KIND, which it gets when it is complete.
-# It then also gets made-by=CLUSTER:TERM:NUMBER:NODE:MACHINE, which the backups of 0.1.3 lack.
+# It then also gets made-by=CLUSTER:TERM:NUMBER:NODE:MACHINE. A backup without that tag has the cluster `-` and the term 0.
 
 LOCK_MINUTES=60
 

@@ -14,6 +14,8 @@ main() { # ARGUMENTS
     read_settings
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
+    # The lock is in memory, and a deployment has to release it whatever the records are.
+    if [[ $ACTION != *lock ]]; then migrate_records; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
     if [ -n "${EARLIER_ACTION[*]-}" ]; then dispatch_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
@@ -28,6 +30,7 @@ dispatch_action() { # ACTION OPERANDS
 
 on_exit() {
     if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
+    if [ -n "$PREVIEW_FOLDER" ]; then rm -rf "$PREVIEW_FOLDER"; fi
     if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
     if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
     if explain_doubt install.sh; then report_string error "$DOUBT"; fi

@@ -107,9 +107,7 @@ fn take_over_and_hand_back(cluster: &Cluster) {
         ]));
     }
 
-    // No record has an invalid address, but one of 0.1.2 can.
-    let spoil = r"! grep invalid $TAKEN && sed -i '/^network/ s/$/\x1f--ip-range=invalid Prefix/' $TAKEN";
-    cluster.run(node, &format!("TAKEN=/var/lib/rancher-gen/taken-over; {spoil}"));
+    cluster.run(node, "! grep invalid /var/lib/rancher-gen/taken-over");
     cluster.run(node, "/var/lib/rancher-gen/folder/install.sh --hand-back");
     assert_eq!(running(), "other shop-app-1 shop-db-1");
     cluster.wait_for(node, "docker inspect -f '{{.State.Health.Status}}' shop-db-1 | grep -x healthy");

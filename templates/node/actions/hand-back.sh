@@ -54,7 +54,7 @@ hand_back() {
             ;;
         copied | former) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
         esac
-    done < <(valid_records)
+    done < <(take_over_records)
     while IFS=$US read -ra fields; do
         if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
     done < <(take_over_records)

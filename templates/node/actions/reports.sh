@@ -21,7 +21,7 @@ report_state() {
     report_builds
     if ! is_installed; then return; fi
     report installed true
-    # A node that rancher-gen 0.1 installed has units and no record.
+    # A machine from an image of --root has units and no record.
     if was_healthy || ! has_node_record; then report was-healthy true; fi
     report_history
     report_services

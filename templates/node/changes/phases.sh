@@ -202,6 +202,7 @@ install_the_rest() {
     fi
     enable_units
     record_node
+    record_format
 }
 
 still_to_do() {

@@ -18,7 +18,7 @@ report_restores() {
     for service in $(services_with chosen); do report_row unfinished-choices "$service" "$(chosen_backup "$service")"; done
 }
 
-# Reports the installed `keep`, and the age of the oldest backup. 0.1.3 has not recorded that age.
+# Reports the installed `keep`, and the age of the oldest backup if that is recorded.
 report_retention() {
     local path service repository fields AGE
     for path in "$ETC"/backups/*/backup.conf; do

@@ -25,7 +25,7 @@ used_folders() {
         used_data
         return
     fi
-    # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
+    # A machine from an image of --root has no records, so Docker names the folders that its containers may write.
     can_ask_docker || return 0
     for name in $INSTALLED_CONTAINERS; do
         print_from_docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" |
@@ -98,7 +98,7 @@ present_copies() {
     done < <(copies)
 }
 
-# Prints SERVICE<tab>FOLDER for the data that version 0.1.2 gave away while its service stayed installed, and so could start again.
+# Prints SERVICE<tab>FOLDER for the data of a move without a line in `copies`, whose service is still installed and so could start again.
 unfinished_moves() {
     local service folder known mounts HELD
     if ! has_node_record || ! has_cluster_record; then return; fi

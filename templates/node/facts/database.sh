@@ -3,7 +3,7 @@
 
 INSTALLED_MEMBER_PROGRAM=/etc/patroni/member/run
 
-# Sets MEMBER_PROGRAM. An empty machine or an earlier release has none installed, so this folder comes first.
+# Sets MEMBER_PROGRAM. A machine can have none installed yet, so this folder comes first.
 find_member_program() { # SERVICE
     MEMBER_PROGRAM=$HERE/processes/$1/files$INSTALLED_MEMBER_PROGRAM
     [ -e "$MEMBER_PROGRAM" ] || MEMBER_PROGRAM=$INSTALLED_MEMBER_PROGRAM

@@ -1,5 +1,5 @@
 # --- the installed version ----------------------------------------------------------------------------------------
-# Owns the snapshot of the installed units. It works from any folder, and on nodes that version 0.1 installed.
+# Owns the snapshot of the installed units. It works from any folder, and needs no record.
 
 INSTALLED_MODE=''
 # The containers of that mode, a name on each line. The present ones include the held ones that no compose file has any more.

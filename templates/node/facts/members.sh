@@ -1,7 +1,7 @@
 # --- the members of a host process -----------------------------------------------------------------------------------
 # Owns the calls of its product's scripts, and the list of members that this node sees.
 
-# Sets MEMBER_SCRIPT. An installation of an earlier release has no scripts, so this folder comes first.
+# Sets MEMBER_SCRIPT. A machine can have none installed yet, so this folder comes first.
 find_member_script() { # PROCESS list|add|promote|remove|switch|take-lead
     local folder
     for folder in "$HERE" "$ETC"; do

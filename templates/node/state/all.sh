@@ -3,6 +3,7 @@
 
 # Generated from records.txt: the records that --uninstall removes once the services are gone.
 RECORDS_TO_FORGET=(
+    'format'
     'unfinished'
     'node'
     'environment'

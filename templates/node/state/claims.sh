@@ -1,7 +1,7 @@
 # --- the claims to data ----------------------------------------------------------------------------------------------
 # Owns the lists of the folders that services use or have left. Their lines are SERVICE<tab>FOLDER.
 
-# The data of the installed services. Version 0.1.0 has no such record.
+# The data of the installed services.
 USED_DATA=$STATE/data
 # The data that earlier services have left, until a deployment has reached all nodes.
 LEFT_DATA=$STATE/left

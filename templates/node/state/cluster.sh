@@ -6,7 +6,7 @@
 RECORD=$STATE/record
 # JSON about the whole cluster, for the nodes that cannot report.
 CLUSTER_RECORD=$STATE/cluster.json
-# Its last line is JSON with the versions and the deployments. The line before it is a summary for these scripts, with words
+# Its second line is JSON with the versions and the deployments. The first one is a summary for these scripts, with words
 # NAME=VALUE: the `number`, `result` and `version` of the last deployment, and `rollback-to` while the cluster is rolled back.
 HISTORY=$STATE/history
 
@@ -20,7 +20,7 @@ keep_record() {
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
-# It serves only the moves of version 0.1.2, which left no other record.
+# It serves only the moves without a line in `copies`. Their old nodes have no other record of them.
 cluster_data() {
     grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$CLUSTER_RECORD" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
@@ -30,26 +30,12 @@ cluster_data() {
 last_deployment() { # number|result|version|rollback-to...
     local summary name values=''
     IFS= read -r summary 2>/dev/null <"$HISTORY" || return
-    if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
     for name in "$@"; do
         if [[ " $summary" =~ \ $name=([a-z0-9]+) ]]; then values+=${BASH_REMATCH[1]}; fi
         [ -n "$values" ] || return
         values+=$TAB
     done
     echo "${values%"$TAB"}"
-}
-
-# Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
-summary_of_released_history() {
-    local deployment name
-    local -A value_of=()
-    # The maps of images can have a service with the name of a field.
-    deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    for name in number result version is-rollback; do
-        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then value_of[$name]=${BASH_REMATCH[1]}; fi
-    done
-    if [ "${value_of[is-rollback]-}/${value_of[result]-}" = true/done ]; then value_of[rollback-to]=${value_of[number]-}; fi
-    for name in "${!value_of[@]}"; do printf '%s=%s ' "$name" "${value_of[$name]}"; done
 }
 
 # After a rollback, the operator's file can still have the release that failed.
@@ -72,7 +58,7 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 has_history() { [ -e "$HISTORY" ]; }
 
-write_history() { write_private "$HISTORY" ${2:+"$2"} "$1"; } # JSON [SUMMARY]
+write_history() { write_private "$HISTORY" "$2" "$1"; } # JSON SUMMARY
 
 report_cluster_record() {
     local lines=() IFS=''

@@ -5,6 +5,7 @@
 KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+KEPT_PORTS=$KEPT_FOLDER/ports.list
 KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # `status` and the watcher bring a node.conf that has little more than the node's name.
@@ -16,26 +17,9 @@ is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }
 
 forget_folder() { change rm -rf "$KEPT_FOLDER"; }
 
-# Releases up to 0.1.3 have no such list.
-has_kept_ports() { [ -e "$KEPT_FOLDER/ports.list" ]; }
+is_kept_port() { file_has_line "$KEPT_PORTS" "$1"; } # LINE of ports.list
 
-is_kept_port() { file_has_line "$KEPT_FOLDER/ports.list" "$1"; } # LINE of ports.list
-
-# The folder can be of a release without this option.
-way_back_command() {
-    if [ -e "$KEPT_FOLDER" ] && ! grep -qse --hand-back "$KEPT_INSTALLER"; then
-        echo "$HERE/install.sh --hand-back"
-    else
-        echo "$KEPT_INSTALLER --hand-back"
-    fi
-}
-
-# The installer of 0.1.2 knows no fence. It would start a service on data that has moved, or hand the node back.
-renew_kept_installer() {
-    if grep -qse --hand-back "$KEPT_INSTALLER" && ! grep -qe --checksum "$KEPT_INSTALLER"; then
-        copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
-    fi
-}
+way_back_command() { echo "$KEPT_INSTALLER --hand-back"; }
 
 copy_this_folder() { # TO healthy|first
     local name

@@ -2,7 +2,7 @@
 # Owns the record `installed`, and the question whether a file is ours.
 
 # DIGEST, two spaces and PATH for each installed file, and `folder`, two spaces and PATH for each folder that was created for them.
-# With earlier releases, a full disk could leave it empty.
+# An empty list is damaged.
 LIST=$STATE/installed
 
 has_list() { [ -e "$ROOT$LIST" ]; }

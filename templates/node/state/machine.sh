@@ -1,7 +1,7 @@
 # --- the machine that was installed ----------------------------------------------------------------------------------
 # Owns its record, which tells it from a machine with a copy of its disk.
 
-# A digest of /etc/machine-id, and the node's address if the machine had that. Releases up to 0.1.4 have no such record.
+# A digest of /etc/machine-id, and the node's address if the machine had that. Without this record, no machine is a copy.
 # The hardware's UUID is left out, because a provider can change it without any copy.
 MACHINE_RECORD=/var/lib/rancher-gen/machine
 MACHINE_ID=/etc/machine-id

@@ -16,7 +16,7 @@ stopped_users() { cut -f1 "$STOPPED" | sort -u; }
 
 was_stopped_for_copy() { grep -qswF "$1" "$STOPPED"; } # USER
 
-# A line of an earlier release has no folder.
+# A line without a folder counts for every folder.
 # shellcheck disable=SC2016 # awk expands it
 forget_users_of() { folder=$1 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'; } # FOLDER
 

@@ -1,7 +1,7 @@
 # --- the identity of this node ---------------------------------------------------------------------------------------
 # Owns its recorded name and environment.
 
-# One line each. Version 0.1.0 has neither, and a topology without environments has no second one.
+# One line each. An image of --root has neither, and a topology without environments has no second one.
 NODE_RECORD=$STATE/node
 ENVIRONMENT_RECORD=$STATE/environment
 

@@ -8,7 +8,7 @@
 #   second           the second host port of a site
 #   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
 #
-# A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
+# A stand-in at the other port of its site also has a file for each of these marks.
 #
 #   ports            the host port of the regular container, and its own
 #   holder           the deployment that has started it

@@ -22,9 +22,6 @@ copy_state() { # TARGET: `copying`, `copied`, or nothing
     target=$1 awk -F"$US" '$1 ~ /^cop/ && $2 == ENVIRON["target"] { state = $1 } END { print state }' "$TAKEN" 2>/dev/null
 }
 
-# With Docker 29, version 0.1.2 recorded these words for an absent address.
-valid_records() { sed -E "s/$US--(gateway|ip-range|ip6?)=invalid (IP|Prefix)//g" "$TAKEN"; }
-
 has_take_over() { [ -e "$TAKEN" ]; }
 
 take_over_records() { print_file "$TAKEN"; }

@@ -88,7 +88,7 @@ add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     done <"$1/$DEFINITIONS"
 }
 
-# Releases up to 0.1.3 have no table. This relies on the layout of their files, and can also print words that are no mounts.
+# For a file that no table describes. This relies on the layout of the built-in template, and can also print words that are no mounts.
 search_compose_file() { # KIND COMPOSE-FILE
     case $1 in
     topology) sed -n '1s/.*Rendered by rancher-gen from the topology \([^ ]*\)[.;] .*/\1/p' "$2" ;;

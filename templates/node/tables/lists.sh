@@ -7,7 +7,7 @@ certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificat
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
 mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
 
-# guard.sh describes the list, and version 0.1.3 has none.
+# guard.sh describes the list.
 need_for() { # SERVICE FOLDER
     [ ! -e "$ETC/guarded.list" ] ||
         folder=$2 awk -F"$TAB" -v service="$1" '$2 == service && $3 == ENVIRON["folder"] { print $4; exit }' "$ETC/guarded.list"

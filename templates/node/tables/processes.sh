@@ -73,14 +73,4 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
 }
 
 # Prints the sites that the installed proxy has in maintenance.
-sites_in_maintenance() {
-    is_process haproxy || return 0
-    # Version 0.1.4 has them only in comments of its configuration, which later versions do not write.
-    local config=/etc/haproxy/haproxy.cfg
-    read_file "$config"
-    if [[ $FILE_TEXT == *'# In maintenance: '* ]]; then
-        sed -n 's/^ *# In maintenance: //p' "$config" | sort -u
-    else
-        process_setting "$ETC" haproxy maintenance
-    fi
-}
+sites_in_maintenance() { if is_process haproxy; then process_setting "$ETC" haproxy maintenance; fi; }

@@ -25,7 +25,7 @@ fn only_a_comparable_backup_of_the_same_data_replaces_an_old_one() {
             ("gone '9 a 0e1 5' '6 b 0e2 5' '5 c 0e2 5'", ""),
             ("gone '9 a new 50' '8 b new 50' '6 c old 50 a 1'", "c"),
             ("gone '9 a newer 50' '8 b new 50' '6 c old 50 a 1'", ""),
-            // The backups of 0.1.3, and of the cluster that a drill has read.
+            // The backups without `made-by`, and of the cluster that a drill has read.
             ("gone '9 a x 50' '8 b x 50' '6 c x 50 - 0' '5 d old 50 - 0'", "c"),
             ("gone '9 a x 50' '8 b x 50' '6 c x 50 production 1'", ""),
             // The clock jumps.

@@ -93,7 +93,7 @@ fn a_file_whose_facts_are_not_certain_is_left_out_of_the_table() {
     }
 }
 
-/// A held job, an interrupted run and the installer of 0.1.3 all leave a file of one version beside the table of another.
+/// A held job and an interrupted run leave a file of one version beside the table of another.
 #[test]
 fn the_table_does_not_answer_for_another_version_of_a_file() {
     with_template(str::to_owned).check(

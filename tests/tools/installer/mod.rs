@@ -8,6 +8,7 @@ mod functions;
 mod health;
 mod identities;
 mod kubernetes;
+mod migrations;
 mod moves;
 mod ports;
 mod problems;

@@ -195,7 +195,7 @@ fn nothing_starts_on_an_old_copy() {
             ("unfinished_moves; hand ~/old", "handed"),
             ("hand ~/site", "…~/site has moved to another node…--leave up…"),
             ("LEFT=' up'; hand ~/site", "handed"),
-            // As version 0.1.2 leaves the old node of a move.
+            // A move without a line in `copies`.
             ("rm $STATE/data; list_data; hand ~/old", "used\tdb\t~/old\n…--leave db…"),
             ("record_copy ~/old stale; list_data; hand ~/old", "install.sh: nothing was changed…--leave db…"),
             ("FORCE=yes; refuse_old_data", "…the data of db in ~/old has moved to another node since…"),

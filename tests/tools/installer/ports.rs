@@ -44,7 +44,8 @@ fn a_port_is_refused_unless_the_installation_replaces_its_holder() {
             ("taken 'web udp 51820 51820 all' 'udp *:51820' ''", "…but the kernel has it.…"),
             ("taken 'other-mode tcp 80 80 all' 'tcp *:80' nginx", "free"),
             ("ACCEPTED=' port-in-use'; taken 'web tcp 80 80 all' 'tcp *:80' nginx", "note: web needs…has it\nfree"),
-            // A running service of an earlier release keeps its ports, whichever process holds them.
+            // A running service keeps its ports, whichever process holds them.
+            ("write_file $KEPT_PORTS 'db tcp 80 80 unknown'; taken 'db tcp 80 80 unknown' 'tcp *:80' helper", "db needs…"),
             ("is_running_here() { true; }; taken 'db tcp 80 80 unknown' 'tcp *:80' helper", "free"),
             ("is_running_here() { true; }; taken 'haproxy tcp 80 80 all' 'tcp *:80' nginx", "haproxy needs…"),
         ],

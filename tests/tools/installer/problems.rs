@@ -74,12 +74,7 @@ fn disks_certificates_the_lock_and_the_watcher_are_checked() {
         ("write_file $DEPLOYMENT me 99999999999 /; list_problems", "locked"),
         ("write_file $DEPLOYMENT me 1 /; list_problems", ""),
         ("write_history {} 'number=9 result=done'; list_problems | tr '\t' '|'; rm $HISTORY", "deployment|9|done|"),
-        ("write_file $ETC/processes/haproxy/settings 'maintenance\ta.test'; sites_in_maintenance", "a.test"),
-        // Version 0.1.4 has a comment for each listener.
-        (
-            "write_file ~/etc/haproxy/haproxy.cfg '  # In maintenance: b.test'{,}; sites_in_maintenance; rm -r $ETC/processes",
-            "b.test",
-        ),
+        ("write_file $ETC/processes/haproxy/settings 'maintenance\ta.test'; sites_in_maintenance; rm -r $ETC/processes", "a.test"),
         (
             "mkdir $ETC/alerts; write_file $UNITS/rancher-gen-alerts.timer; check_watcher; show",
             "problem|alerts|…systemctl start rancher-gen-alerts.timer",

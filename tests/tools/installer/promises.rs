@@ -30,7 +30,7 @@ fn a_folder_is_the_recorded_one_or_a_problem() {
             // The files below a missing disk never become the data.
             ("record_identities; is_lost ~/disk/db && echo lost", "lost"),
             ("rm -r disk; mv real disk; judge own", ""),
-            // Version 0.1.3 recorded this with uutils.
+            // An identity with whole seconds.
             (r"sed -i 's/\.[0-9]*\t/\t/' $IDENTITIES; judge own", ""),
             (
                 r#"real=$(identity_of disk); stat() { command stat "${@/.9W/W}"; }; [ "$(identity_of disk)" = "$real" ] || echo differs"#,
@@ -163,17 +163,13 @@ fn a_new_term_begins_without_a_remembered_backup() {
 fn a_container_has_to_run_the_recorded_build() {
     let setup = r#"write_file $ETC/guard.sh; write_file $RUNNING_BUILDS 'web id-1 build-1'; BUILD_OF=([id-2]=build-1 [id-3]=build-3)
         runs() { FACTS[web]="c|shop:1 $1"; check_builds; show; }"#;
-    let history = r#"{"versions":[{"topology":"\"version\":9"}],"deployments":[{"number":8,"images":{"version":"a:1"},"result":"done","version":5},{"number":7,"version":4}]}"#;
     Node::new().check(
         &format!("{SHOW}\n{setup}"),
         &[
             ("runs id-1; runs id-2", ""),
             ("runs id-3", "problem|version|web|web runs another build of shop:1…deploy FILE"),
-            (
-                &format!("echo '{history}' >$STATE/history; last_deployment number; last_deployment result; runs id-3"),
-                "8\ndone\n…rollback FILE --to 5",
-            ),
-            ("sed -i s/:5/:null/ $STATE/history; runs id-3", "…: rancher-gen deploy FILE"),
+            ("write_history {} 'number=8 result=done version=5'; runs id-3", "…rollback FILE --to 5"),
+            ("write_history {} 'number=8 result=done'; runs id-3", "…: rancher-gen deploy FILE"),
             ("write_history {} 'number=9 result=partial rollback-to=5'; runs id-3", "…: rancher-gen rollback FILE --to 5"),
             (
                 "rm $ETC/guard.sh; WITH_RESULT=yes; runs id-1; echo ${RESULT_LISTS[problems]}",
@@ -185,8 +181,6 @@ fn a_container_has_to_run_the_recorded_build() {
 
 #[test]
 fn after_a_rollback_the_advice_keeps_that_version() {
-    let released =
-        r#"{"deployments":[{"number":8,"is-rollback":true,"result":"done","version":5},{"number":7}]}"#;
     let firewall = |line: &str| {
         format!("write_file $FIREWALL 'echo {line}'; check_firewall; echo ${{RESULT_LISTS[problems]}}")
     };
@@ -194,9 +188,6 @@ fn after_a_rollback_the_advice_keeps_that_version() {
         "WITH_RESULT=yes",
         &[
             ("command_to_install_again", "rancher-gen deploy FILE"),
-            // Version 0.1.4 writes no summary.
-            (&format!("write_history '{released}'; command_to_install_again"), "rancher-gen rollback FILE --to 8"),
-            ("sed -i s/done/failed/ $HISTORY; command_to_install_again", "rancher-gen deploy FILE"),
             (
                 "printf 'summary number=9 result=partial rollback-to=5\nhistory {}\n' | write_records; command_to_install_again",
                 "rancher-gen rollback FILE --to 5",

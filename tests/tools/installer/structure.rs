@@ -127,7 +127,8 @@ fn only_its_owner_uses_the_variable_with_the_path_of_a_record() {
         };
         for name in owner.variables.iter().filter(is_path) {
             let users = functions(&INSTALLER)
-                .filter(|(part, function)| part.path != owner.path && function.variables.contains(name));
+                .filter(|(part, _)| part.path != owner.path && part.path != "node/state/migrations.sh")
+                .filter(|(_, function)| function.variables.contains(name));
             strangers.extend(users.map(|(_, function)| format!("{} uses {name}", function.name)));
         }
     }
@@ -146,8 +147,9 @@ const CHANGES: &str = "rm, mv, cp, ln, mkdir, rmdir, install, touch, chown, chmo
 /// These write only to files in /run that last as long as the run.
 /// The installer only copies the functions of a one-off command into a script.
 /// The test of a disk gives a file the time that it already has.
-const EXEMPT: [&str; 7] = [
+const EXEMPT: [&str; 8] = [
     "on_exit",
+    "preview_record",
     "fill_process_files",
     "write_gated_config",
     "lock_installer",
@@ -192,7 +194,9 @@ fn every_change_passes_through_one_function() {
         }
     }
     assert!(changing.contains_key("replace_file") && changing.contains_key("unpack"), "{changing:?}");
-    for action in actions("").into_iter().chain(["main"]) {
+    let migrations = INSTALLER.iter().find(|part| part.path == "node/state/migrations.sh").unwrap();
+    let migrations = migrations.functions.iter().map(|function| function.name.as_str());
+    for action in actions("").into_iter().chain(["main"]).chain(migrations) {
         assert!(!changing.contains_key(action), "{action} changes something without `change`: {changing:?}");
     }
 }

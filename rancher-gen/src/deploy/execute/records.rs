@@ -42,7 +42,7 @@ pub(super) struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// Adds what version 0.1.2 and the playbook do not record: the id of the cluster, and the builds that run.
+    /// Adds what a history can lack: the id of the cluster, and the builds that run.
     pub(super) fn new(
         version: &'a Version,
         survey: &'a Survey,

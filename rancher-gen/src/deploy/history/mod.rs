@@ -1,6 +1,7 @@
 //! The record of a cluster's deployments and healthy versions, of which each node has a copy.
 
 pub(super) mod origin;
+mod stored;
 mod terms;
 mod version;
 
@@ -11,8 +12,6 @@ use std::net::Ipv4Addr;
 use rancher_topology::Topology;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::environment::load_earlier;
 
 pub(super) use terms::{Handover, Terms};
 pub use version::Version;
@@ -28,10 +27,9 @@ const MOST_DEPLOYMENTS: usize = 50;
 /// The address of a node, a service and its folder.
 pub(super) type Place = (Ipv4Addr, String, String);
 
-/// Version 0.1.2 reads and writes only the first three fields.
+/// The JSON in a node's record `history`. [`History::read`] opens all its formats.
 ///
-/// `versions` keeps its limit of two entries, so that a repeated `rollback` stops and 0.1.2 can still read it.
-/// All releases read only the last line of the file, so the line before it can hold a summary for the node's scripts, which parse no JSON.
+/// `versions` has at most two entries, so that a repeated `rollback` stops.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct History {
@@ -91,7 +89,7 @@ pub(super) struct SingleJob {
 pub struct Deployment {
     /// Its number, from 1.
     pub number: u64,
-    /// The user and the machine that ran it. Version 0.1.2 recorded neither this nor the time.
+    /// The user and the machine that ran it. An entry can lack this and the time.
     pub who: Option<String>,
     /// Its start in UTC, such as `2026-03-01T09:30:00Z`.
     pub time: Option<String>,
@@ -179,23 +177,6 @@ impl fmt::Display for Deployment {
 }
 
 impl History {
-    /// Gives the versions that 0.1.2 has recorded a deployment each.
-    pub(super) fn numbered(mut self, environment: Option<&str>) -> Self {
-        if !self.deployments.is_empty() {
-            return self;
-        }
-        for (number, record) in (1..).zip(self.versions.iter_mut().rev()) {
-            record.number = number;
-            let deployment = match load_earlier(&record.topology, environment) {
-                Ok(topology) => Deployment::of(&topology),
-                Err(_) => Deployment::default(),
-            };
-            let result = DeploymentResult::Done;
-            self.deployments.insert(0, Deployment { number, result, version: Some(number), ..deployment });
-        }
-        self
-    }
-
     /// Leaves no version for a rollback.
     pub(super) fn forget_versions(&mut self) {
         self.versions.clear();

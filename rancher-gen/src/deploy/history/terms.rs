@@ -17,7 +17,7 @@ pub(in crate::deploy) struct Terms(Vec<Term>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Term {
-    /// The start of the cluster's id. `None` is for the backups of 0.1.3, and of nodes without a deployment.
+    /// The start of the cluster's id. `None` is for the backups without the tag `made-by`, and of nodes without a deployment.
     cluster: Option<String>,
     number: u64,
     /// The number of its last backup, if that is known. A removed node can make further ones.
@@ -74,7 +74,7 @@ impl Terms {
         self.position_of(snapshot).is_some()
     }
 
-    /// Returns the backups of the present data, the newest first. Dates order only the backups of 0.1.3.
+    /// Returns the backups of the present data, the newest first. Dates order only the backups without a number.
     pub(in crate::deploy) fn own<'s>(&self, snapshots: &'s [Snapshot]) -> Vec<&'s Snapshot> {
         let mut own: Vec<&Snapshot> = snapshots.iter().filter(|snapshot| self.owns(snapshot)).collect();
         own.sort_by_key(|snapshot| (self.position_of(snapshot), Reverse((snapshot.number, snapshot.time))));

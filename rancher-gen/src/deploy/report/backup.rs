@@ -22,7 +22,7 @@ pub struct Backup {
     pub data: String,
     /// The size of the dump or the files.
     pub bytes: u64,
-    /// The start of the id of the cluster that has made it. Version 0.1.3 recorded neither this, nor the node and the machine.
+    /// The start of the id of the cluster that has made it. A backup can lack this, the node and the machine.
     pub cluster: Option<String>,
     /// The name of the node that has made it.
     pub node: Option<String>,

@@ -268,7 +268,7 @@ fn starting_steps(context: &StepContext<'_>, node: NodeId) -> Vec<BesideStep> {
     let joined_after = context.survey.of(node).joined_after(&context.survey.history).unwrap_or(0);
     if let Request::Rollback(rollback) = context.request
         && rollback.last_success.is_some_and(|number| number > joined_after)
-        // Histories of 0.1.4 do not tell when a machine joined, but a node keeps the images that it has run.
+        // A history can lack `joined_after`, but a node keeps the images that it has run.
         && !context.survey.of(node).pending.pull
     {
         return vec![BesideStep::Start];

@@ -77,7 +77,7 @@ impl Machine {
         }
         // A record that cannot be read is as good as none.
         let record = state.record.take().and_then(|json| serde_json::from_str(&json).ok());
-        let history = state.history.take().and_then(|json| serde_json::from_str(&json).ok());
+        let history = state.history.take().map(|json| History::read(&json, host.environment.as_deref()));
         Self {
             host,
             node,
@@ -134,7 +134,7 @@ impl Machine {
 /// Returns the newest history that a machine has.
 pub(in crate::deploy) fn newest_history(machines: &[Machine]) -> History {
     match machines.iter().max_by_key(|machine| machine.history.serial) {
-        Some(newest) => newest.history.clone().numbered(newest.host.environment.as_deref()),
+        Some(newest) => newest.history.clone(),
         None => History::default(),
     }
 }

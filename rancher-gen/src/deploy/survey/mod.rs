@@ -134,7 +134,7 @@ impl Survey {
         Some(&holder.host)
     }
 
-    /// Returns the choice of a service's restore that has not finished. 0.1.3 did not record it.
+    /// Returns the choice of a service's restore that has not finished, if it is recorded.
     pub(super) fn unfinished_choice(&self, service: &str) -> Option<Choice> {
         unfinished::choices(&self.machines, &self.history, service).into_iter().next()
     }

@@ -69,7 +69,7 @@ pub(in crate::deploy) fn restore(
 ) -> Option<Advice> {
     let names: Vec<&str> = services.iter().map(|name| name.as_str()).collect();
     let choices: Vec<Choice> = names.iter().flat_map(|name| choices(machines, history, name)).collect();
-    // 0.1.3 has recorded no choice.
+    // A restore can lack the record `chosen`.
     if choices.is_empty() && machines.iter().all(|machine| machine.state.restoring.is_empty()) {
         return None;
     }

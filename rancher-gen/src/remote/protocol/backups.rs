@@ -41,7 +41,7 @@ pub(crate) struct Retention {
     pub(crate) is_behind: bool,
 }
 
-/// A complete backup in a repository. Its maker has the default values if 0.1.3 has made it.
+/// A complete backup in a repository. Its maker has the default values if it lacks the tag `made-by`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Snapshot {

@@ -385,7 +385,7 @@ pub(crate) enum CopyState {
     Complete,
     /// Another node has newer data.
     Stale,
-    /// Version 0.1.2 has copied it to another node, and its service could start again here.
+    /// Only the cluster's record tells of its copy to another node, and its service could start again here.
     Unfinished,
 }
 

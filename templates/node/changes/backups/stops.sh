@@ -67,7 +67,7 @@ awaits_last_dump() { # FOLDER SERVICE
 stop_for_last_dump() { # SERVICE
     local folder
     [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
-    # An installer of 0.1.3 starts the service again, and leaves that dump.
+    # A service that could start since its last dump can have later writes.
     if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
     with_installed_clients remember_addresses
     while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)

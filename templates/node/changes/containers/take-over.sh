@@ -226,7 +226,7 @@ take_over() {
     done
     for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
     if takes_over_now; then
-        say "  note: the old containers stay, so that you can go back: $KEPT_INSTALLER --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
+        say "  note: the old containers stay, so that you can go back: $(way_back_command). Do not start or remove them with Compose, because the new containers use their volumes"
     fi
     for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
 }

@@ -40,7 +40,7 @@ refuse_old_data() { # [SERVICE]: only this one
 To bring the newest data here, use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
-# Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
+# Stops a hand-back whose containers would serve data that has moved away. A move can be in the cluster's record alone.
 refuse_moved_data() { # the folders and volumes of the old containers, on standard input
     local folder node service moved problems=''
     moved=$(copies | cut -sf2; unfinished_moves | cut -f2)

@@ -24,7 +24,6 @@ fence() { # FOLDER|VOLUME
     # Docker starts some stopped containers at boot.
     for name in $writers; do remove_container "$name"; done
     if [ -n "$writers" ]; then change sync; fi
-    renew_kept_installer
 }
 
 # The installed files start no service on old data any more. A held process keeps its files, and so its drop-in.

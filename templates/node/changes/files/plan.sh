@@ -216,7 +216,7 @@ process_files() { # SOURCE<tab>TARGET, a line each
     done
 }
 
-# The watcher has its own copy of this script, because the kept folder can be of an earlier release.
+# The watcher has its own copy of this script, because the kept folder can be of another version.
 alert_files() {
     local source
     if [ ! -d "$HERE/alerts" ]; then return; fi

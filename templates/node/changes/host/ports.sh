@@ -24,10 +24,8 @@ find_new_port_claims() {
     while IFS= read -r line; do
         name=${line%% *}
         if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$STARTED_CONTAINERS" "$name"; then continue; fi
-        # Earlier releases have no list. A helper of a running service can hold its port.
-        if is_kept_port "$line" || { ! has_kept_ports && [[ $line == *' unknown' ]]; }; then
-            if is_running_here "$name"; then continue; fi
-        fi
+        # A helper of a running service can hold its port.
+        if is_kept_port "$line" && is_running_here "$name"; then continue; fi
         claims+=${claims:+$'\n'}$line
     done <"$HERE/ports.list"
 }

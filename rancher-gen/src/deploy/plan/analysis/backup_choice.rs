@@ -103,7 +103,7 @@ impl<'s> Repository<'s> {
         let all = self.by_maker();
         let mut newest_of_each = all.clone();
         newest_of_each.dedup_by_key(|snapshot| snapshot.maker());
-        // A cluster that 0.1.3 had deployed has gone on with the same data.
+        // A cluster whose backups have no `made-by` has gone on with the same data.
         newest_of_each.retain(|newest| {
             newest.maker().is_some()
                 || !all.iter().any(|other| other.maker().is_some() && other.data == newest.data)
