@@ -66,6 +66,7 @@
 #   --then                        between two actions of the same kind: run the second one if the first has succeeded
 #   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
+#   --planning                    with --holder, say that no step runs yet, so that no alert is muted
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
 #   --earlier SECRET              take its value from before an unfinished deployment; can be repeated
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
@@ -74,7 +75,7 @@
 #   --status                     report health, data and records
 #   --inspect                    report the same, and the changes of a dry run
 #   --records                    report only the machine, its history and its recorded versions
-#   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
+#   --lock                       only renew the lock
 #   --unlock                     release the lock
 #   --take-lock                  take the lock from another deployment, which then changes nothing more
 #   --send FOLDER                stop the users of a folder or volume, and print it as a tar archive

@@ -68,20 +68,20 @@ fn a_job_stops_the_playbook_before_any_call() {
 }
 
 #[test]
-fn a_peer_outside_the_limit_can_have_the_installer_of_0_1_1() {
+fn a_peer_outside_the_limit_answers_with_its_kept_installer() {
     let installer = r#"echo 'result {"installed":true,"was-healthy":true,"health":[["web",null]]}'"#;
     for (version, answer, expected) in [
         (
             VERSIONS[0],
-            "echo 'not healthy: web: it ended'; exit 1",
+            r#"echo 'result {"installed":true,"health":[["web","it ended"]]}'; exit 1"#,
             Some("web is not healthy on n-2: it ended"),
         ),
-        (VERSIONS[1], "echo 'healthy: web'", None),
+        (VERSIONS[1], installer, None),
+        (VERSIONS[1], "exit 2", Some("web cannot be checked on n-2")),
     ] {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir_all(folder.path().join("n-2/folder")).unwrap();
-        let released = format!("[ \"$*\" = --health ] || exit 2; {answer}");
-        fs::write(folder.path().join("n-2/folder/install.sh"), released).unwrap();
+        fs::write(folder.path().join("n-2/folder/install.sh"), answer).unwrap();
         let (succeeded, printed) = play(version, WEB, folder.path(), installer, &["--limit", "n-1"]);
         assert_eq!(succeeded, expected.is_none(), "{printed}");
         assert_says(&printed, expected.unwrap_or("Finish the update"));

@@ -3,7 +3,7 @@
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
-WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS=''
+WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS='' IS_PLANNING=''
 # The action before `--then`, with its operands.
 EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
@@ -41,6 +41,7 @@ read_options() { # ARGUMENTS
         --twice) STARTING_TWICE+=" ${2-}" && shift ;;
         --then) EARLIER_ACTION=("$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}) ;;
         --holder) HOLDER=${2-} && shift ;;
+        --planning) IS_PLANNING=yes ;;
         --lease) LEASE=${2:-none} && shift ;;
         --dry-run) DRY_RUN=yes DRY=yes ;;
         --diff) DIFF=yes ;;

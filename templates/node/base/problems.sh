@@ -31,8 +31,7 @@ advise_on() { # KIND NAME PURPOSE COMMAND EFFECT
 # The text ends with the command, so that it can be copied.
 broken_promise() { # KIND NAME "PROBLEM. CONSEQUENCE" PURPOSE COMMAND EFFECT
     problem "$1" "$2" "$3. $4: $5"
-    # A check from a user's copy of an earlier release names no effect.
-    if [ -n "${6-}" ]; then advise_on "$1" "$2" "${@:4}"; fi
+    advise_on "$1" "$2" "${@:4}"
 }
 
 past_event() { # SECONDS since it happened, and the arguments of `broken_promise`

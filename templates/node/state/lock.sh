@@ -37,7 +37,7 @@ hold_lock() { # take|renew
         if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
         remove_holder_folder
     fi
-    if [[ $1 == take || $ACTION/$JOB_OPTION == lock/hold ]]; then write_lock planning; else write_lock changing; fi
+    if [[ $1 == take || -n $IS_PLANNING ]]; then write_lock planning; else write_lock changing; fi
     exec 7>&-
 }
 

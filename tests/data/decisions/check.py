@@ -35,8 +35,8 @@ for case in table("at-risk.json"):
 for output, code, expected in [
     ('healthy: a\nresult {"installed":true,"health":[["b",null]]}', 0, {"installed": True, "health": [["b", None]]}),
     ("result {}", 3, {"installed": False}),
-    ("healthy: a\nnot healthy: b_2: no: more", 1, {"installed": True, "health": [["a", None], ["b_2", "no: more"]]}),
-    ("n-1: nothing is installed here", 3, {"installed": False, "health": []}),
+    ('result {"installed":true,"health":[["b","no"]]}', 1, {"installed": True, "health": [["b", "no"]]}),
+    ("", 3, {"installed": False}),
     ('result {"error":"broken"}', 1, {}),
     ('result {"installed":tr', 1, {}),
     ("", 2, {}),

@@ -91,6 +91,8 @@ fn only_one_deployment_holds_the_lock() {
             ("as a --lock", "install.sh: this deployment has lost the lock…"),
             ("as a --inspect --dry-run; as b --inspect --dry-run", "ok\nok"),
             ("as a --inspect; as a --pull", "ok\nok"),
+            ("as a --lock --planning; read_lock; echo $LOCK_STATE", "ok\nplanning"),
+            ("as a --lock; read_lock; echo $LOCK_STATE", "ok\nchanging"),
             ("as b --inspect", "install.sh: a deployment by a holds the lock…"),
             ("respect_lock", "install.sh: a deployment by a holds the lock…"),
             ("main --holder a --unlock --dry-run; read_lock && echo $LOCK_HOLDER", "a"),

@@ -22,7 +22,7 @@ impl NodeRequest for RenewLock {
     type Reply = Done;
 
     fn invocation(&self) -> Invocation<'_> {
-        Invocation::locked(if self.is_planning { &["--lock", "--hold"] } else { &["--lock"] })
+        Invocation::locked(if self.is_planning { &["--lock", "--planning"] } else { &["--lock"] })
     }
 }
 
