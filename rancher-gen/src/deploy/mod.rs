@@ -26,6 +26,7 @@ mod cluster;
 mod execute;
 mod history;
 mod locks;
+mod one_off;
 mod other_storage;
 mod plan;
 mod progress;

@@ -17,10 +17,18 @@ remove_abandoned_one_offs() {
 
 # Sets `unit` and `file` of the caller.
 find_definition() { # CONTAINER|JOB
+    right_environment
     unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
     if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
     unit=${UNIT_OF[$1]-}
-    [ -n "$unit" ] && file=$(compose_file_of "$unit")
+    [ -n "$unit" ] || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
+    file=$(compose_file_of "$unit")
+}
+
+report_compose_file() { # CONTAINER|JOB
+    local unit file
+    find_definition "$1"
+    report_string compose-file "$(<"$file")"
 }
 
 # Prints the secrets that a unit gives to Compose. A file can be edited by hand, so no shell reads it directly.
@@ -50,8 +58,8 @@ provide_for_job() { # JOB FOLDER
 }
 
 # Sets `image` and `id` of the caller. During an unfinished deployment, a tag can be of another build than its user.
-find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definition
-    image=$(defined_in image "$3") id=''
+find_one_off_image() { # CONTAINER|JOB UNIT
+    image=$(one_off_values image) id=''
     if [ "$2" = "$(job_unit "$1")" ]; then
         id=$(borrowed_build "$1" "$image")
     elif ask_docker inspect --type=container -f '{{.Config.Image}} {{.Image}}' "$1"; then
@@ -61,18 +69,22 @@ find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definitio
         die "the image $image of $1 is not on $NODE. To bring it there: $(command_to_install_again)"
 }
 
+# Sets `volumes` of the caller to a list in YAML.
 # A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.
-leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
-    local source
-    while IFS= read -r source; do
-        if [[ $source != "$ETC"/* && $source != "$STATE"/* ]] || [ -e "$source" ]; then continue; fi
-        say "  note: the container lacks $source, which $1 only gets when it starts"
-        change remove_mount "$2" "$source"
-    done <<<"$(defined_in mount "$2")"
+find_one_off_volumes() { # CONTAINER|JOB
+    local source entry entries=''
+    while IFS=$TAB read -r source entry; do
+        if [[ $source == "$ETC"/* || $source == "$STATE"/* ]] && [ ! -e "$source" ]; then
+            say "  note: the container lacks $source, which $1 only gets when it starts"
+        else
+            entries+=${entries:+, }$entry
+        fi
+    done < <(one_off_values mount)
+    volumes="[$entries]"
 }
 
 # What a command wrote to such data would be lost.
-refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
+refuse_superseded_data() { # CONTAINER|JOB
     local source
     if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. \`rancher-gen status\` shows the command that finishes it"; fi
     while IFS= read -r source; do
@@ -81,19 +93,19 @@ refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
         fi
         # Its first file would make the folder count as the data.
         if is_lost "$source"; then die "$1 gets no container, because the data in $(place_of "$source") is gone or not mounted. \`rancher-gen status\` shows how to bring it back"; fi
-    done < <(defined_in writable "$2")
+    done < <(one_off_values writable)
 }
 
-warn_of_shared_data() { # CONTAINER COMPOSE-FILE
+warn_of_shared_data() { # CONTAINER
     local source sources=''
-    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(defined_in writable "$2")
+    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(one_off_values writable)
     if [ -n "$sources" ] && container_runs "$1"; then
         say "  note: $1 is running, and also writes to $sources. If it is a database, do not start a second server there"
     fi
 }
 
-fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
-    local definition=$2/compose.yaml image id compose variables='' secrets
+fill_one_off() { # CONTAINER|JOB FOLDER UNIT
+    local image id compose variables='' volumes secrets
     if [ "$3" = "$(job_unit "$1")" ]; then
         secrets=$(secrets_of_unit "$3") || exit 1
         write_private "$2/secrets.env" "$secrets"
@@ -101,15 +113,16 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
     elif is_on_hold "$1"; then
         # The compose file can already be that of the next version.
         variables=$(print_from_docker inspect --type=container -f '{{json .Config.Env}}' "$1")
+        variables=${variables//\$/\$\$}
     fi
     secrets=$(secrets_of_unit "$3") || exit 1
     write_private "$2/secrets.env" "$secrets"
-    write_private "$definition" "$(one_off_definition "$4" "$1" "$variables")"
-    refuse_superseded_data "$1" "$definition"
-    find_one_off_image "$1" "$3" "$definition"
-    change replace_image "$definition" "$id"
-    leave_out_absent_files "$1" "$definition"
-    warn_of_shared_data "$1" "$definition"
+    refuse_superseded_data "$1"
+    find_one_off_image "$1" "$3"
+    find_one_off_volumes "$1"
+    write_private "$2/compose.yaml" "$(one_off_definition)"
+    write_private "$2/override.yaml" "$(one_off_override "$id" "${variables:-$(one_off_values environment)}" "$volumes")"
+    warn_of_shared_data "$1"
 
     compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
     write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
@@ -121,8 +134,8 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
 prepare_one_off() { # CONTAINER|JOB
     local unit file folder
     if ! live || [ -n "$DRY" ]; then die "--one-off is for the running host, without --root and --dry-run"; fi
-    right_environment
-    find_definition "$1" || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
+    has_one_off_definition || die "--one-off needs the definition that \`rancher-gen run\` brings"
+    find_definition "$1"
     if docker_is_stopped || ! engine_answers; then die "Docker is stopped. To start it: systemctl start docker"; fi
     if is_held_back "$1"; then die "$1 gets no container: $(why_held_back "$1")"; fi
     remove_abandoned_one_offs
@@ -133,7 +146,7 @@ prepare_one_off() { # CONTAINER|JOB
     write_private "$folder/prepared" "$1"
     # A failure must leave no secrets behind.
     UNFINISHED_ONE_OFF=$folder
-    fill_one_off "$1" "$folder" "$unit" "$file"
+    fill_one_off "$1" "$folder" "$unit"
     UNFINISHED_ONE_OFF=''
     report_string one-off-script "$folder/run.sh"
     say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."

@@ -44,6 +44,7 @@ declare -A ACTIONS=(
     [database]='1 database_option changes'
     [passwords]='1 passwords_action changes'
     [await-servers]='1 await_servers changes'
+    [compose-file]='1 report_compose_file reads'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'
     [layers]='0 report_layers changes'

@@ -33,7 +33,7 @@ run_one_off() { # FOLDER COMPOSE terminal|pipe COMMAND...
     # A secret can have the name of a variable of this script, so the command is complete before they are read.
     # shellcheck disable=SC2016,SC2086
     HOME=/root bash -c 'set -a; . "$0"; exec "$@"' "$folder/secrets.env" \
-        $2 -p "$name" -f "$folder/compose.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
+        $2 -p "$name" -f "$folder/compose.yaml" -f "$folder/override.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
     code=$?
     docker rm -fv "$name" >/dev/null 2>&1
     rm -rf "$folder"

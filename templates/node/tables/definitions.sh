@@ -1,5 +1,5 @@
 # --- the definitions of containers --------------------------------------------------------------------------------
-# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text.
+# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text, and none edits it.
 #
 # definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
 #   topology     the name of the cluster; its FILE is `-`
@@ -98,51 +98,6 @@ search_compose_file() { # KIND COMPOSE-FILE
     writable) sed -nE '/:ro(,.*)?"$/d; s/^      - "([^":]*):.*/\1/p' "$2" ;;
     log-driver) sed -n 's/.*driver: "\([^"]*\)".*/\1/p' "$2" ;;
     esac
-}
-
-# Only for the copy of a file with one container, which is never installed.
-replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
-
-# The same for the port of a stand-in, which Docker would choose otherwise.
-replace_host_port() { sed -i "s|\"127.0.0.1::|\"$2:|" "$1"; } # COMPOSE-FILE PORT
-
-# Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
-remove_mount() { # COMPOSE-FILE SOURCE
-    local text
-    text=$(grep -vF -- "- \"$2:" "$1" | awk 'key && /^      - / { print key } { key = "" } $0 == "    volumes:" { key = $0; next } { print }')
-    printf '%s\n' "$text" >"$1"
-}
-
-# Prints a compose file with the service `one-off`: one container, without all that leads clients to it or keeps it running.
-# The file of a job has only one. VARIABLES, a list in JSON, replace its environment.
-one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
-    local name=$2
-    if [[ $1 == */compose.job@* ]]; then name=''; fi
-    variables=${3//\$/\$\$} awk -v name="$name" '
-        BEGIN { variables = ENVIRON["variables"]; has_health_checks = 1 }
-        /^ *#/ { next }
-        /^[^ ]/ { section = $1 }
-        /^version: .?2(\.0)?.?$/ { has_health_checks = 0 }
-        section == "name:" { next }
-        section != "services:" || /^[^ ]/ { print; next }
-        /^  [^ ]/ {
-            gsub(/[ ":]/, "")
-            is_chosen = name == "" || $0 "" == name ""
-            if (!is_chosen) next
-            print "  one-off:\n    logging: {driver: none}"
-            if (has_health_checks) print "    healthcheck: {disable: true}"
-            if (variables != "") print "    environment: " variables
-            next
-        }
-        !is_chosen { next }
-        /^    [^ ]/ { key = $1 }
-        key ~ /^(container_name|hostname|mac_address|ports|expose|labels):/ { next }
-        key ~ /^(command|depends_on|restart|healthcheck|logging|stdin_open|tty):/ { next }
-        key == "environment:" && variables != "" { next }
-        # The aliases and the fixed addresses.
-        key == "networks:" && /^        / { next }
-        key ~ /^(network_mode|pid|ipc):/ { sub(/service:/, "container:") }
-        { print }' "$1"
 }
 
 # Sets FOLDER_IMAGES, a line each. A folder without units is the bare installer of `rancher-gen status`.

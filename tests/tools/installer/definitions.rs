@@ -113,3 +113,22 @@ fn the_table_does_not_answer_for_another_version_of_a_file() {
         ],
     );
 }
+
+#[test]
+fn a_one_off_container_gets_no_mount_of_a_file_that_its_service_still_lacks() {
+    let node = Node::new();
+    node.write("etc/rancher-gen/files/old", "");
+    node.write(
+        "one-off.list",
+        "version\t\"2.0\"\nmount\t~/srv\t\"a:/a\"\nmount\t~/etc/rancher-gen/files/new\t\"b:/b\"\n\
+         mount\t~/etc/rancher-gen/files/old\t\"c:/c\"\n",
+    );
+    let printed = r#"note: the container lacks ~/etc/rancher-gen/files/new, which web only gets when it starts
+version: "2.0"
+services:
+  one-off:
+    image: "sha256:1"
+    environment: []
+    volumes: ["a:/a", "c:/c"]"#;
+    node.check("", &[(r#"find_one_off_volumes web; one_off_override sha256:1 '' "$volumes""#, printed)]);
+}

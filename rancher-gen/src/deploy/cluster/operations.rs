@@ -4,12 +4,13 @@ use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
 
 use super::Cluster;
+use crate::deploy::one_off::OneOffDefinition;
 use crate::deploy::status::{self, Status};
 use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
 use crate::find;
 use crate::remote::protocol::NodeRequest;
-use crate::remote::protocol::jobs::{PrepareOneOff, RunInstalledJob, TestAlert};
+use crate::remote::protocol::jobs::{PrepareOneOff, PreparedOneOff, ReadComposeFile, RunInstalledJob, TestAlert};
 use crate::remote::protocol::kubernetes::{ReadKubeconfig, TakeSnapshot};
 use crate::remote::{Bundle, Host, Nodes};
 
@@ -88,10 +89,7 @@ impl Cluster<'_> {
     /// Returns the path of a script on the node, which takes `terminal` or `pipe`, and a command.
     pub(crate) fn prepare_one_off(&self, host: &Host, name: &str) -> Result<String, Error> {
         let node = &host.name;
-        let request = PrepareOneOff { bundle: Bundle::bare(host), name: name.to_owned() };
-        let prepared = self
-            .with_nodes(|nodes: &dyn Nodes| nodes.ask(host, &request))
-            .map_err(|problem| Error::said(Exit::No, problem.of(node)).with_kind(ErrorKind::NodeFailed))?;
+        let prepared = self.with_nodes(|nodes: &dyn Nodes| prepare_one_off_on(nodes, host, name))?;
         let image = &prepared.image;
         self.progress.notice(&format!("note: this runs on {node}, in a new container of the image {image}"));
         for note in &prepared.notes {
@@ -130,6 +128,20 @@ impl Cluster<'_> {
     fn hosts_of(&self, nodes: &[NodeId]) -> Vec<Host> {
         nodes.iter().map(|node| Host::of(self.topology, *node)).collect()
     }
+}
+
+fn prepare_one_off_on(nodes: &dyn Nodes, host: &Host, name: &str) -> Result<PreparedOneOff, Error> {
+    let node = &host.name;
+    let failure = |message: String| Error::said(Exit::No, message).with_kind(ErrorKind::NodeFailed);
+    let mut bundle = Bundle::bare(host);
+    let request = ReadComposeFile { bundle: bundle.clone(), name: name.to_owned() };
+    let installed = nodes.ask(host, &request).map_err(|problem| failure(problem.of(node)))?;
+    let definition = OneOffDefinition::of(&installed.text, name)
+        .map_err(|reason| failure(format!("the compose file of {name} on {node} cannot be used: {reason}")))?;
+    bundle.add(host, "one-off.yaml", definition.compose_file.into(), 0o600);
+    bundle.add(host, "one-off.list", definition.table.into(), 0o600);
+    let request = PrepareOneOff { bundle, name: name.to_owned() };
+    nodes.ask(host, &request).map_err(|problem| failure(problem.of(node)))
 }
 
 fn test_reporters(

@@ -37,6 +37,21 @@ impl Definitions {
     }
 }
 
+/// An entry of `volumes` in the short syntax.
+pub(crate) struct Mount<'a> {
+    pub(crate) source: &'a str,
+    pub(crate) is_writable: bool,
+}
+
+impl<'a> Mount<'a> {
+    /// Returns `None` for an anonymous volume, which has no source.
+    pub(crate) fn of(entry: &'a str) -> Option<Self> {
+        let (source, rest) = entry.split_once(':')?;
+        let options = rest.split_once(':').map_or("", |(_, options)| options);
+        Some(Self { source, is_writable: !options.split(',').any(|option| option == "ro") })
+    }
+}
+
 struct Fact {
     kind: &'static str,
     value: String,
@@ -106,13 +121,10 @@ fn facts_of_value(levels: &[Level], value: &str) -> Option<Vec<Fact>> {
         ["services", _, "container_name"] => vec![fact("container", value)],
         ["services", _, "image"] => vec![fact("image", value)],
         ["services", _, "logging", "driver"] => vec![fact("log-driver", value)],
-        ["services", _, "volumes", "-"] => match value.split(':').collect::<Vec<_>>()[..] {
-            [source, _, options] if options.split(',').any(|option| option == "ro") => {
-                vec![fact("mount", source)]
-            }
-            [source, _, ..] => vec![fact("mount", source), fact("writable", source)],
-            // An anonymous volume has no source.
-            _ => Vec::new(),
+        ["services", _, "volumes", "-"] => match Mount::of(value) {
+            Some(Mount { source, is_writable: true }) => vec![fact("mount", source), fact("writable", source)],
+            Some(Mount { source, is_writable: false }) => vec![fact("mount", source)],
+            None => Vec::new(),
         },
         ["services", _, "volumes", "-", ..] => return None,
         _ => Vec::new(),

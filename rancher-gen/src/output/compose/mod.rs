@@ -29,6 +29,7 @@ use rancher_topology::topology::{
 };
 
 use definitions::Definitions;
+pub(crate) use definitions::Mount;
 pub use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub use health::{period, probes};

@@ -57,7 +57,7 @@ pub(super) struct File {
 struct Service {
     key: Raw,
     container: String,
-    image: String,
+    image: Raw,
     command: Vec<Raw>,
     /// Set unless the container is in the service network or in `bridges`.
     network_mode: Option<String>,
@@ -176,6 +176,8 @@ pub(super) fn stack(
 }
 
 /// Returns the file of a stand-in. It has no name or label by which a client could find it before it is healthy.
+///
+/// Only the node knows the build and the free port, so `create_stand_in` sets variables for them.
 pub(super) fn stand_in(
     topology: &Topology,
     instance: InstanceId,
@@ -187,11 +189,13 @@ pub(super) fn stand_in(
         format!("The container that serves while {} is replaced.", topology.container_name(instance));
     // Docker forwards packets only to the ports that a container publishes somewhere.
     let ports = switched_ports(&topology[topology[instance].service])
-        .map(|own| format!("127.0.0.1::{}", own.container));
+        .map(|own| format!("\"${{RANCHER_GEN_STAND_IN_HOST}}:{}\"", own.container));
     let ports: std::collections::BTreeSet<String> = ports.collect();
     for service in &mut file.services {
         service.key = Raw::word("rancher-gen-stand-in");
-        service.ports = ports.iter().map(|entry| plain(entry)).collect::<Result<_, _>>()?;
+        service.image = Raw::word("\"${RANCHER_GEN_STAND_IN_IMAGE}\"");
+        let entries = ports.iter().map(|entry| Raw::quoted(Format::Compose, &[Piece::Checked(entry)]));
+        service.ports = entries.collect::<Result<_, _>>()?;
         service.restart = restart(Restart::No, None);
         (service.aliases, service.labels) = Default::default();
         service.networks.iter_mut().for_each(network::Attachment::free_address);
@@ -255,7 +259,7 @@ fn service(
     Ok(Service {
         key: key(topology, instance)?,
         container: stack.container(topology, instance),
-        image: service.image.clone(),
+        image: plain(&service.image)?,
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),

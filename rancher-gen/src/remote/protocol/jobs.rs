@@ -81,7 +81,30 @@ impl NodeRequest for RunInstalledJob {
     }
 }
 
-/// Prepares a new container with the installed definition of a container or job. It takes no lock.
+/// Reads the installed compose file that has a container or job. It takes no lock.
+#[derive(Debug)]
+pub(crate) struct ReadComposeFile {
+    pub(crate) bundle: Bundle,
+    pub(crate) name: String,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct InstalledComposeFile {
+    #[serde(rename = "compose-file")]
+    pub(crate) text: String,
+}
+
+impl NodeRequest for ReadComposeFile {
+    type Reply = InstalledComposeFile;
+
+    fn invocation(&self) -> Invocation<'_> {
+        let form = Form::Visit { bundle: &self.bundle, has_time_limit: true };
+        Invocation::new(form, &["--compose-file", &self.name])
+    }
+}
+
+/// Prepares a new container of a container or job, with the definition in the bundle. It takes no lock.
 #[derive(Debug)]
 pub(crate) struct PrepareOneOff {
     pub(crate) bundle: Bundle,

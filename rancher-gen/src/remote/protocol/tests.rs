@@ -46,6 +46,7 @@ fn the_installer_reports_exactly_the_keys_of_the_replies() {
         keys(&installation::Installed::default()),
         keys(&installation::BesideReport::default()),
         keys(&jobs::ProgramOutput::default()),
+        keys(&jobs::InstalledComposeFile::default()),
         keys(&jobs::PreparedOneOff::default()),
         keys(&moves::FolderSize::default()),
         keys(&moves::RoomForFolder::default()),

@@ -1,12 +1,17 @@
 # --- stand-ins: containers of the new version that start beside the regular ones -------------------------------------
 # Owns their start, their health and their removal.
 
+# Its compose file has variables for the image and for the host's side of its ports. Without a port, Docker chooses one.
 # shellcheck disable=SC2086
 create_stand_in() { # CONTAINER
+    local image host=127.0.0.1:
     find_stand_in_folder "$1"
-    if find_pinned_tag "$1"; then replace_image "$STAND_IN_FOLDER/compose.yaml" "$PINNED_TAG" || return; fi
-    if find_stand_in_ports "$1"; then replace_host_port "$STAND_IN_FOLDER/compose.yaml" "$NEW_PORT" || return; fi
-    run_with_secrets create_twin "$STAND_IN_FOLDER" -d $COMPOSE -p "$(project_of "stand-in_$1")"
+    find_image_name "$1"
+    image=$IMAGE_NAME
+    if find_pinned_tag "$1"; then image=$PINNED_TAG; fi
+    if find_stand_in_ports "$1"; then host=$NEW_PORT; fi
+    RANCHER_GEN_STAND_IN_IMAGE=$image RANCHER_GEN_STAND_IN_HOST=$host \
+        run_with_secrets create_twin "$STAND_IN_FOLDER" -d $COMPOSE -p "$(project_of "stand-in_$1")"
 }
 
 # It fails if nothing has started. No client reaches the new container yet.
