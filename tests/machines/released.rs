@@ -153,7 +153,9 @@ fn take_over_cluster_of(version: &str) {
 
     assert_json("status", &status);
     assert_json("rollback --dry-run", &rollback);
+    assert_eq!(cluster.run("n-1", "ls /var/lib/rancher-gen | grep -cx format || true"), "0");
     cluster.ends_with(0, "deploy --yes");
+    cluster.run("n-1", "[ -s /var/lib/rancher-gen/format ]");
     assert_eq!(starts(), before);
     assert_eq!(state(), ["2", "2 value 2", "2 value 2", "KEY=value VERSION=2"]);
     assert_says(&cluster.ends_with(0, "deploy --yes"), "nothing to do");

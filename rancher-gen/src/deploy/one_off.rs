@@ -11,7 +11,8 @@ use crate::output::compose::Mount;
 use crate::quote;
 
 /// The keys by which a client could find the container.
-const KEYS_FOR_CLIENTS: [&str; 6] = ["container_name", "hostname", "mac_address", "ports", "expose", "labels"];
+const KEYS_FOR_CLIENTS: [&str; 6] =
+    ["container_name", "hostname", "mac_address", "ports", "expose", "labels"];
 
 /// The keys that start, watch or attach the service's own program.
 const KEYS_OF_PROGRAM: [&str; 7] =

@@ -44,6 +44,7 @@ struct Node {
     jump: Option<String>,
     secrets: Vec<Raw>,
     services: Vec<String>,
+    renamed: Vec<(String, String)>,
     peers: Vec<String>,
     /// The other nodes of its `haproxy` load balancers.
     partners: Vec<String>,
@@ -108,6 +109,7 @@ impl Output for Ansible {
                 .iter()
                 .map(|one| topology[topology[*one].service].name.to_string())
                 .collect(),
+            renamed: compose::renamed_containers(topology, id),
             peers: peers
                 .get(&id)
                 .into_iter()

@@ -61,13 +61,13 @@ containers_of() { # STACK: the names of the containers that it should have
     done
 }
 
-service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
+service_of() { # CONTAINER|PROCESS: its service in this folder, or else its name without a number, as in web_2
     local row name service
     for row in ${NAMES[@]+"${NAMES[@]}"}; do
         read -r name service _ <<<"$row"
         if [ "$name" = "$1" ]; then echo "$service" && return; fi
     done
-    if [[ $1 =~ _[0-9]+$ ]]; then echo "${1%_*}"; else echo "$1"; fi
+    if [[ $1 =~ _[0-9]+$ && " $PROCESSES " != *" $1 "* ]]; then echo "${1%_*}"; else echo "$1"; fi
 }
 
 project_of() { # STACK

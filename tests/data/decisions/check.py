@@ -27,10 +27,16 @@ for case in table("data.json")["cases"]:
     assert rows(decisions.stranded(old, new, runs)) == case["stranded"], case["name"]
 
 for case in table("at-risk.json"):
+    for node in case["nodes"]:
+        node.setdefault("renamed", {})
     risks = decisions.at_risk(case["nodes"], case["interrupt"])
     found = {node: [[one["service"], one["node"]] for one in own] for node, own in risks.items() if own}
     assert found == case["at-risk"], case["name"]
     assert decisions.order(case["nodes"], case["interrupt"]) == case["order"], case["name"]
+
+for case in table("service-of-container.json"):
+    node = {"services": case["services"] + case["processes"], "renamed": case["renamed"]}
+    assert decisions.service_of(node, case["reported"]) == case["service"], case["name"]
 
 for output, code, expected in [
     ('healthy: a\nresult {"installed":true,"health":[["b",null]]}', 0, {"installed": True, "health": [["b", None]]}),
@@ -63,8 +69,8 @@ for reports, options, expected in [
     ({"b": EMPTY}, "move leave", ""),
     ({"a": {"installed": True, "data": [["used", "db", "/srv/old"]]}, "b": EMPTY}, "move", "stranded"),
 ]:
-    nodes = [{"name": name, "address": "address of " + name, "services": ["db"] * (name == "b"), "partners": [], "result": result}
-             for name, result in reports.items()]
+    nodes = [{"name": name, "address": "address of " + name, "services": ["db"] * (name == "b"), "renamed": {}, "partners": [],
+              "result": result} for name, result in reports.items()]
     given = {key: ["db"] * (key in options) for key in ("move", "leave", "interrupt")}
     decision = decisions.decide(nodes, RECORD, ["b\tdb\t/srv/db"], given)
     found = " ".join(key for key in ("copies", "unconfirmed", "unreached", "stranded", "needless") if decision[key])
@@ -73,6 +79,6 @@ for reports, options, expected in [
 # c is a third HAProxy node beside a and b. If it was replaced, they know it already.
 for recorded, expected in [("ab", "abcd"), ("abc", "cabd")]:
     nodes = [{"name": name, "address": name, "services": ["keepalived"] * (name != "d"), "partners": list("abc".replace(name, "")) * (name != "d"),
-              "result": NEW if name == "c" else {"installed": True, "health": [["keepalived", None]]}} for name in "acbd"]
+              "renamed": {}, "result": NEW if name == "c" else {"installed": True, "health": [["keepalived", None]]}} for name in "acbd"]
     decision = decisions.decide(nodes, {"nodes": {name: name for name in recorded}, "data": []}, [], {"move": [], "leave": [], "interrupt": []})
     assert "".join(decision["order"]) == expected, decision["order"]

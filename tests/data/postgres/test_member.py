@@ -2,15 +2,19 @@
 
 import contextlib
 import dataclasses
+import json
 import random
+import tempfile
 import unittest
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 import conversion
 import delay
 import fence
 import monitor
+import node
 import recovery
 import spans
 from node import MemberError
@@ -25,28 +29,37 @@ def record(lsn, holders=("s1", "s2"), timeline=1, inherited=None):
     return {"system": "1", "timeline": timeline, "lsn": lsn, "leader": holders[0], "holders": list(holders), "inherited": inherited}
 
 
+def shared_table(name: str) -> Any:
+    return json.loads((Path(__file__).parent.parent / "decisions" / name).read_text(encoding="utf-8"))
+
+
+def is_copy(case: dict[str, Any], folder: Path) -> bool:
+    """Runs `is_copy_of_machine` with the files of a case in a folder."""
+    def show_address(command: list[str]) -> str:
+        return f"2: eth0 inet {command[-1]}/24" if command[-1] in case["addresses"] else ""
+
+    if case["record"] is not None:
+        (folder / "machine").write_text(case["record"], encoding="utf-8")
+    (folder / "machine-id").write_text(case["machine-id"] + "\n", encoding="utf-8")
+    with mock.patch("node.Path", lambda path: folder / Path(path).name), mock.patch("node.run", show_address):
+        return node.is_copy_of_machine()
+
+
+class Machine(unittest.TestCase):
+    def test_a_machine_with_another_address_or_id_is_a_copy(self) -> None:
+        for case in shared_table("machine-copies.json"):
+            with tempfile.TemporaryDirectory() as folder:
+                self.assertEqual(is_copy(case, Path(folder)), case["is-copy"], case["name"])
+
+
 class Fence(unittest.TestCase):
-    def test_only_a_member_with_all_confirmed_writes_leads(self):
-        # s1 has led, and s2 was its synchronous replica. They have confirmed up to 100. The first member asks.
-        for positions, is_synchronous, expected in [
-            ({"s2": 100}, True, "s2"),
-            ({"s1": 100}, True, "s1"),
-            ({"s1": 50}, True, None),
-            ({"s1": 50, "s3": 90}, True, None),
-            ({"s1": 50, "s2": 100}, True, "s2"),
-            # The snapshot is younger than the record.
-            ({"s1": 100, "s2": 120}, True, "s2"),
-            # s1 and s2 can have confirmed more since the record.
-            ({"s3": 100}, True, None),
-            ({"s1": 50, "s3": 100}, True, None),
-            ({"s1": 50, "s2": 60, "s3": 100}, True, "s3"),
-            ({"s3": 110, "s2": 100}, True, "s3"),
-            ({"s3": 100}, False, "s3"),
-            ({"s1": 50, "s3": 100}, False, "s3"),
-        ]:
-            own, *peers = (member(name, lsn) for name, lsn in positions.items())
-            leader = fence.rightful_leader(own, peers, record(100), is_synchronous)
-            self.assertEqual(leader and leader.name, expected, positions)
+    def test_only_a_member_with_all_confirmed_writes_leads(self) -> None:
+        table = shared_table("confirmed-writes.json")
+        for case in table["cases"]:
+            # The first member asks.
+            own, *peers = (member(name, ends[-1][1], ends[-1][0], dict(ends[:-1])) for name, ends in case["members"].items())
+            leader = fence.rightful_leader(own, peers, table["record"], case["is-synchronous"])
+            self.assertEqual(leader and leader.name, case["leader"], case["name"])
 
     def test_no_leader_lacks_the_record(self):
         numbers = random.Random(1)
@@ -55,10 +68,6 @@ class Fence(unittest.TestCase):
             own, *peers = (member(name, numbers.randint(97, 103)) for name in names)
             leader = fence.rightful_leader(own, peers, record(100), numbers.random() < 0.5)
             self.assertTrue(leader is None or leader.lsn >= 100, (own, peers))
-
-    def test_a_later_timeline_has_only_the_writes_before_its_fork(self):
-        for fork, expected in [(99, False), (100, True)]:
-            self.assertEqual(member("s3", 500, timeline=2, forks={1: fork}).has(record(100)), expected)
 
     def test_a_disk_has_gone_back_if_another_member_has_its_later_record(self):
         of_successor = record(200, ("s2", "s3"), timeline=2, inherited=record(100))

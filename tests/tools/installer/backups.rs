@@ -55,10 +55,7 @@ fn the_own_backups_come_first_in_the_order_of_their_making() {
         setup,
         &[
             ("own", "released"),
-            ("with 'a:1:- -:0:-'; own", "late second first released"),
-            ("with 'a:4:- a:1:2'; own", "moved second first"),
             ("with 'a:4:- a:1:2'; list_backups | sed -n 4p", "9 released d 1 1 dump - 0 0 - - other"),
-            ("with 'drill:9:- a:1:1'; own", "drill first"),
             ("with 'a:1:-'; next_maker \"$(list_backups)\"", "a:1:11:…"),
             ("with 'a:5:- a:4:-'; next_maker \"$(list_backups)\"", "a:5:1:…"),
             ("with 'a:1:-'; refuse_after_takeover \"$(list_backups)\"", "backup.sh: n-2 has taken db over…"),
@@ -113,7 +110,7 @@ fn restic_gets_its_options_and_its_messages_are_plain() {
 
 /// Like [`Node::check`], with the functions of `backup.sh` for the folders `a/data` and `b/data`.
 #[track_caller]
-fn check(setup: &str, table: &[(&str, &str)]) {
+pub(super) fn check(setup: &str, table: &[(&str, &str)]) {
     let start = format!(
         "cd {}; . backup/backup.sh; cd ~; HERE=~ COMPARISONS=~/comparisons SERVICE=db REPOSITORY=box WORK=~/work METHOD=running FOLDERS=(~/a/data ~/b/data)
         mkdir -p work a/data b/data",

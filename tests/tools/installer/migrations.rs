@@ -52,7 +52,10 @@ fn a_migration_that_fails_is_continued_by_the_next_run() {
         &[
             ("mkdir $HISTORY.new; alter; cat $FORMAT_RECORD", "…history cannot be written…\n3"),
             ("look", "2\tdone\t2"),
-            ("rmdir $HISTORY.new; alter; has_present_format; stat -c %a $HISTORY", "2\tdone\t2\npresent\n600"),
+            (
+                "rmdir $HISTORY.new; alter; has_present_format; stat -c %a $HISTORY",
+                "2\tdone\t2\npresent\n600",
+            ),
         ],
     );
 }

@@ -3,6 +3,7 @@
 mod acme;
 mod backups;
 mod clients;
+mod decisions;
 mod definitions;
 mod functions;
 mod health;

@@ -73,7 +73,6 @@ fn a_machine_with_another_address_or_id_can_be_a_copy() {
     Node::new().check(
         &format!("{SHOW}\nip() {{ echo \"$HAS\"; }}; judge() {{ check_machine; show; }}; HAS=yes"),
         &[
-            ("HAS='' judge", ""),
             ("echo 1 >$MACHINE_ID; record_machine; judge", ""),
             ("HAS='' judge", "problem|machine|-|this machine lacks the address 10.0.0.1…"),
             ("ip() { false; }; judge", ""),
@@ -170,7 +169,10 @@ fn a_container_has_to_run_the_recorded_build() {
             ("runs id-3", "problem|version|web|web runs another build of shop:1…deploy FILE"),
             ("write_history {} 'number=8 result=done version=5'; runs id-3", "…rollback FILE --to 5"),
             ("write_history {} 'number=8 result=done'; runs id-3", "…: rancher-gen deploy FILE"),
-            ("write_history {} 'number=9 result=partial rollback-to=5'; runs id-3", "…: rancher-gen rollback FILE --to 5"),
+            (
+                "write_history {} 'number=9 result=partial rollback-to=5'; runs id-3",
+                "…: rancher-gen rollback FILE --to 5",
+            ),
             (
                 "rm $ETC/guard.sh; WITH_RESULT=yes; runs id-1; echo ${RESULT_LISTS[problems]}",
                 "[\"record\"…an earlier release…",

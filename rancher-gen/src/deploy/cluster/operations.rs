@@ -10,7 +10,9 @@ use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
 use crate::find;
 use crate::remote::protocol::NodeRequest;
-use crate::remote::protocol::jobs::{PrepareOneOff, PreparedOneOff, ReadComposeFile, RunInstalledJob, TestAlert};
+use crate::remote::protocol::jobs::{
+    PrepareOneOff, PreparedOneOff, ReadComposeFile, RunInstalledJob, TestAlert,
+};
 use crate::remote::protocol::kubernetes::{ReadKubeconfig, TakeSnapshot};
 use crate::remote::{Bundle, Host, Nodes};
 
@@ -136,8 +138,9 @@ fn prepare_one_off_on(nodes: &dyn Nodes, host: &Host, name: &str) -> Result<Prep
     let mut bundle = Bundle::bare(host);
     let request = ReadComposeFile { bundle: bundle.clone(), name: name.to_owned() };
     let installed = nodes.ask(host, &request).map_err(|problem| failure(problem.of(node)))?;
-    let definition = OneOffDefinition::of(&installed.text, name)
-        .map_err(|reason| failure(format!("the compose file of {name} on {node} cannot be used: {reason}")))?;
+    let definition = OneOffDefinition::of(&installed.text, name).map_err(|reason| {
+        failure(format!("the compose file of {name} on {node} cannot be used: {reason}"))
+    })?;
     bundle.add(host, "one-off.yaml", definition.compose_file.into(), 0o600);
     bundle.add(host, "one-off.list", definition.table.into(), 0o600);
     let request = PrepareOneOff { bundle, name: name.to_owned() };

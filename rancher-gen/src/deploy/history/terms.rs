@@ -237,3 +237,27 @@ fn the_terms_follow_the_data() {
         "a:3:- drill:1:7 a:1:2"
     );
 }
+
+/// `backup.sh` passes the same table.
+#[test]
+fn the_own_backups_are_those_of_the_shared_table() {
+    #[derive(Deserialize)]
+    struct Table {
+        backups: Vec<Snapshot>,
+        cases: Vec<Case>,
+    }
+    #[derive(Deserialize)]
+    struct Case {
+        name: String,
+        terms: Terms,
+        line: String,
+        own: Vec<String>,
+    }
+    let table: Table =
+        serde_json::from_str(include_str!("../../../../tests/data/decisions/own-backups.json")).unwrap();
+    for case in table.cases {
+        assert_eq!(case.terms.to_string(), case.line, "{}", case.name);
+        let own: Vec<&str> = case.terms.own(&table.backups).iter().map(|backup| backup.id.as_str()).collect();
+        assert_eq!(own, case.own, "{}", case.name);
+    }
+}

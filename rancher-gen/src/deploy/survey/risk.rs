@@ -148,6 +148,9 @@ mod tests {
         for (service, pools) in placement {
             file["services"][service] = json!({"image": "app:1", "placement": pools});
         }
+        for (container, service) in rows.iter().filter_map(|row| row["renamed"].as_object()).flatten() {
+            file["services"][service.as_str().unwrap()]["container-name"] = json!(container);
+        }
         rancher_topology::load(&file.to_string()).unwrap()
     }
 

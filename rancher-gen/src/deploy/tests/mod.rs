@@ -6,6 +6,7 @@ mod agreement;
 mod balanced;
 mod batches;
 mod builds;
+mod confirmed_writes;
 mod container_names;
 mod copies;
 mod databases;

@@ -122,7 +122,9 @@ fn facts_of_value(levels: &[Level], value: &str) -> Option<Vec<Fact>> {
         ["services", _, "image"] => vec![fact("image", value)],
         ["services", _, "logging", "driver"] => vec![fact("log-driver", value)],
         ["services", _, "volumes", "-"] => match Mount::of(value) {
-            Some(Mount { source, is_writable: true }) => vec![fact("mount", source), fact("writable", source)],
+            Some(Mount { source, is_writable: true }) => {
+                vec![fact("mount", source), fact("writable", source)]
+            }
             Some(Mount { source, is_writable: false }) => vec![fact("mount", source)],
             None => Vec::new(),
         },

@@ -215,6 +215,18 @@ pub(super) fn stacks_with_jobs(topology: &Topology, node: NodeId) -> Vec<Stack> 
     stacks(topology, node).into_iter().chain(jobs.map(|job| Stack::of_job(topology, job))).collect()
 }
 
+/// Returns each container of a node that has a `container-name`, with its service.
+pub(super) fn renamed_containers(topology: &Topology, node: NodeId) -> Vec<(String, String)> {
+    let mut renamed = Vec::new();
+    for instance in topology.containers_on(node) {
+        let service = &topology[topology[instance].service];
+        if service.options.container_name.is_some() {
+            renamed.push((topology.container_name(instance).to_string(), service.name.to_string()));
+        }
+    }
+    renamed
+}
+
 /// Returns whether a compose file can start the containers of `started_by`.
 fn is_startable(topology: &Topology, started_by: StartedBy) -> bool {
     match started_by {

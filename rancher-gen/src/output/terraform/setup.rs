@@ -62,6 +62,7 @@ struct Node {
     address: String,
     secrets: Vec<Name>,
     services: Vec<String>,
+    renamed: Vec<(String, String)>,
     peers: Vec<String>,
     /// A passive member fails the health check of its load balancer on purpose.
     may_be_passive: bool,
@@ -138,6 +139,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
             .iter()
             .map(|one| topology[topology[*one].service].name.to_string())
             .collect(),
+        renamed: compose::renamed_containers(topology, id),
         may_be_passive: topology
             .instances_on(id)
             .iter()
