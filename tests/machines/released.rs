@@ -58,6 +58,33 @@ fn a_node_of_0_1_1_keeps_its_data_its_processes_and_its_record() {
     );
 }
 
+/// A migration has replaced the installer in the kept folder, which still has the files of that release.
+#[test]
+fn a_node_with_a_renewed_installer_goes_back_after_a_failed_update() {
+    for version in ["0.1.1", "0.1.2"] {
+        let (pair, folder) = (Pair::new(1), tempfile::tempdir().unwrap());
+        let on_node = |command: &str| pair.cluster.run("n-1", command);
+        fs::write(folder.path().join("pair.yaml"), PAIR).unwrap();
+        run(Command::new(released_program(version))
+            .args(["render", "pair.yaml", "--out", "out"])
+            .current_dir(folder.path()));
+        let install = pair.cluster.copy("n-1", &folder.path().join("out"));
+        on_node(&format!("{install} --no-way-back"));
+        on_node("for name in db notes; do docker exec $name sh -c 'echo kept >/data/file' || exit; done");
+
+        let broken =
+            format!("{PAIR}  broken: {{placement: n-1, image: 'lab/servers:1', command: 'false'}}\n");
+        let install = pair.cluster.copy("n-1", &pair.render(&broken));
+        let kept = "/var/lib/rancher-gen/folder/install.sh";
+        on_node(&format!("! {install} --no-way-back && cmp {install} {kept}"));
+        on_node(&format!("{kept} --no-way-back && {kept} --health && ! docker inspect broken"));
+        assert_eq!(
+            on_node("docker exec db cat /data/file && docker exec notes cat /data/file"),
+            "kept\nkept"
+        );
+    }
+}
+
 /// A database, a migration that counts its runs there, two replicas with a secret, and a host process.
 fn versioned(version: u8) -> String {
     let head = PAIR.split_once("services:").unwrap().0;
