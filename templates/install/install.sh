@@ -106,7 +106,8 @@
 #   --passwords WORK             `change` them in the running containers, `add` a new one to the backups, or `retire` the former ones
 #                                there
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
-#   --one-off NAME               write a script that runs one command in a new container of an installed container or job
+#   --compose-file NAME          report the installed compose file of a container or job
+#   --one-off NAME               write a script that runs one command in a new container of it, with the definition in this folder
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #   --layers                     install Docker if it is missing, and report the layers of all images
 #   --save BUILD                 print a build as an archive

@@ -28,7 +28,7 @@ fn each_stored_node_is_read_without_a_change_and_then_migrates() {
         ("zcat 0.1.1/node.tar.gz", "none", "folder/install.sh format"),
         ("zcat 0.1.2/node.tar.gz", "none", "folder/install.sh format history"),
         ("zcat 0.1.4/node.tar.gz", "2\tdone\t2", "format history"),
-        ("tar -xzOf 0.1.6/server.tar.gz ./records.tar", "1\tdone\t1", "format"),
+        ("tar -xzOf 0.1.6/server.tar.gz ./records.tar", "2\tdone\t2", "format"),
     ] {
         stored_node(sample).check(
             &format!("{RUNS}\ndisk >before; json=$(tail -qn1 $HISTORY 2>/dev/null)"),

@@ -1,21 +1,8 @@
 # Stops the update before it takes down a service that is already down on another node. Rendered by rancher-gen.
-#
-# A node outside --limit can have an installer without --result. It needs the loop to give a starting container a few seconds.
 - name: Ask this node and its peers for the health of their services
   ansible.builtin.shell: |
     for script in {{ update_folder }}/nodes/*/install.sh {{ state_folder }}/folder/install.sh; do
-        [ -e "$script" ] || continue
-        bash "$script" --health --result
-        code=$?
-        [ $code = 2 ] || exit $code
-        for pause in 0 3 3; do
-            sleep $pause
-            report=$(bash "$script" --health)
-            code=$?
-            [ $code = 1 ] || break
-        done
-        printf '%s\n' "$report"
-        exit $code
+        if [ -e "$script" ]; then exec bash "$script" --health --result; fi
     done
     exit 3
   loop: "{{ ([inventory_hostname] + peer_nodes + decision.troubled) | unique(case_sensitive=true) }}"

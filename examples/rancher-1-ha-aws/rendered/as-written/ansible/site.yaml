@@ -37,6 +37,7 @@
           name: "{{ inventory_hostname }}"
           address: "{{ ansible_host }}"
           services: "{{ service_names }}"
+          renamed: "{{ renamed_containers | default({}) }}"
           partners: "{{ partner_nodes | default([]) }}"
           result: "{{ copied.stdout | result_of }}"
 

@@ -209,6 +209,7 @@ def balancers(deployment, aws):
 class Node:
     def __init__(self, row, deployment, aws):
         self.name, self.address, self.services, self.peers = row["name"], row["address"], row["services"], row["peers"]
+        self.renamed = row.get("renamed", {})
         self.instance = deployment["instances"].get(self.name)
         self.balancers = [one for one in balancers(deployment, aws) if self.name in one.nodes]
         self.may_be_passive, self.aws = row["may_be_passive"], aws
@@ -265,7 +266,8 @@ class Node:
         self.health = decisions.result_of(self.shell(f"{STATE}/update/nodes/{self.name}/install.sh --health --result || true"))
 
     def facts(self):
-        return {"name": self.name, "address": self.address, "services": self.services, "partners": [], "result": self.health}
+        return {"name": self.name, "address": self.address, "services": self.services, "renamed": self.renamed, "partners": [],
+                "result": self.health}
 
 
 def readable(output):
@@ -303,7 +305,7 @@ class Update:
         try:
             self.aws.text("s3", "cp", "-", self.aws.bucket + "/nodes/release", stdin=text)
         except Stop as failure:
-            # The policy of 0.1.2 lacks this object.
+            # The user attaches the policy, so it can lack this object.
             if "AccessDenied" not in str(failure):
                 raise
             if text:

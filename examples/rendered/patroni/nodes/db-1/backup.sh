@@ -370,7 +370,7 @@ create_twin() { # FOLDER, an OPTION of `up`, and the COMMAND of Compose
 # --- the machine that was installed ----------------------------------------------------------------------------------
 # Owns its record, which tells it from a machine with a copy of its disk.
 
-# A digest of /etc/machine-id, and the node's address if the machine had that. Releases up to 0.1.4 have no such record.
+# A digest of /etc/machine-id, and the node's address if the machine had that. Without this record, no machine is a copy.
 # The hardware's UUID is left out, because a provider can change it without any copy.
 MACHINE_RECORD=/var/lib/rancher-gen/machine
 MACHINE_ID=/etc/machine-id
@@ -408,7 +408,7 @@ is_other_machine() {
 
 # --- the repository -------------------------------------------------------------------------------------------------
 # A snapshot counts as a backup only with the tag backup=TIME:DATA:BYTES:KIB:KIND, which it gets when it is complete.
-# It then also gets made-by=CLUSTER:TERM:NUMBER:NODE:MACHINE, which the backups of 0.1.3 lack.
+# It then also gets made-by=CLUSTER:TERM:NUMBER:NODE:MACHINE. A backup without that tag has the cluster `-` and the term 0.
 
 LOCK_MINUTES=60
 
@@ -531,7 +531,7 @@ open_repository() {
 #
 # A term is the time from one restore or move of the data to the next. The backups of a term are numbered from 1.
 # `rancher-gen deploy` writes the terms of the present data into the file `terms`, the newest first, each as CLUSTER:TERM:LAST-NUMBER.
-# The last number is `-` for a term without a known end. The cluster is `-` for 0.1.3, and for nodes without a deployment.
+# The last number is `-` for a term without a known end. The cluster is `-` for backups without `made-by`, and for nodes without a deployment.
 
 terms() { cat "$WORK/terms" 2>/dev/null || echo -:0:-; }
 
@@ -1057,16 +1057,16 @@ last_starts() {
 }
 
 resume_service() {
-    local name due rows code=0
+    local row rows name due code=0
     [ -e "$WORK/paused" ] || return 0
-    # 0.1.4 left this file empty.
-    rows=$(tac "$WORK/paused")
+    mapfile -t rows < <(tac "$WORK/paused")
     rm "$WORK/paused"
-    while read -r name due; do
+    for row in ${rows[@]+"${rows[@]}"}; do
+        read -r name due <<<"$row"
         if is_unit "$name"; then systemctl start "$name"; else docker start "$name" >/dev/null; fi || { echo "$name cannot be started again" >&2 && code=1; }
         # A stopped timer skips its run, and would do so each night if the job has the time of the backup.
         if [ -n "$due" ] && [ "$due" -le "$(date +%s)" ]; then systemctl start --no-block "${name%.timer}.service" || code=1; fi
-    done <<<"${rows:-${CONTAINER:-$UNIT}}"
+    done
     return "$code"
 }
 

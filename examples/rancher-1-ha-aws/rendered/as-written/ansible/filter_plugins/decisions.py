@@ -23,6 +23,8 @@ class Node(TypedDict):
     name: str
     address: str
     services: Sequence[str]
+    # The service of each container with a `container-name`.
+    renamed: Mapping[str, str]
     # The other nodes of its `haproxy` load balancers.
     partners: Sequence[str]
     result: Mapping[str, Any]
@@ -40,6 +42,7 @@ class Health(TypedDict):
 
     name: str
     services: Sequence[str]
+    renamed: Mapping[str, str]
     state: str
     health: Sequence[Sequence[Any]]
 
@@ -86,12 +89,8 @@ def result_of(output: str) -> dict[str, Any]:
 
 
 def health_result(output: str, code: int) -> dict[str, Any]:
-    """Returns the result of `install.sh --health`, or none if the node could not be checked.
-
-    The installer of version 0.1.1 prints no result, but a line for each container.
-    """
-    lines = re.findall(r"(?m)^(?:healthy: (.+)|not healthy: ([^:\n]+): (.*))$", output)
-    result = result_of(output) or {"installed": code != 3, "health": [[good or bad, why if bad else None] for good, bad, why in lines]}
+    """Returns the result of `install.sh --health`, or none if the node could not be checked."""
+    result = {"installed": False} if code == 3 else result_of(output)
     return result if code in (0, 3) or (code == 1 and result.get("health")) else {}
 
 
@@ -103,10 +102,13 @@ def health_of(node: Node, record: Record) -> Health:
         state = "installed"
     else:
         state = "replaced" if node["address"] in record["nodes"].values() else "new"
-    return {"name": node["name"], "services": node["services"], "state": state, "health": result.get("health", [])}
+    return {"name": node["name"], "services": node["services"], "renamed": node["renamed"], "state": state,
+            "health": result.get("health", [])}
 
 
 def service_of(node: Health, container: str) -> str:
+    if container in node["renamed"]:
+        return node["renamed"][container]
     if container in node["services"]:
         return container
     return re.sub(r"_[0-9]+$", "", container)
@@ -238,7 +240,7 @@ def risks_of(name: str, answers: Sequence[Mapping[str, Any]], hosts: Mapping[str
     def health(answer: Mapping[str, Any]) -> Health:
         host, result = hosts[answer["node"]], health_result(answer.get("stdout", ""), answer.get("rc", 255))
         return health_of({"name": answer["node"], "address": host["ansible_host"], "services": host["service_names"],
-                          "partners": [], "result": result}, record)
+                          "renamed": host.get("renamed_containers", {}), "partners": [], "result": result}, record)
 
     return at_risk([health(answer) for answer in answers], interrupt)[name]
 

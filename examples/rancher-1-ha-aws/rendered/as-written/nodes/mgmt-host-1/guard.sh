@@ -478,7 +478,7 @@ state_of_data() { # FOLDER|VOLUME PATH
     local recorded present
     recorded=$(recorded_identity "$1")
     if [ -n "$recorded" ]; then present=$(identity_of "$2"); else present=''; fi
-    # With uutils, version 0.1.3 recorded whole seconds.
+    # An identity can have whole seconds. No migration can add the fraction, because the disk need not be mounted.
     if [[ $present == "$recorded" || ${present%.*} == "${recorded%.000000000}" ]]; then
         echo recorded
     elif missing_mount_of "$2" >/dev/null; then

@@ -66,6 +66,7 @@
 #   --then                        between two actions of the same kind: run the second one if the first has succeeded
 #   --twice NAME                  with `--beside start`, make this stand-in a temporary one; can be repeated
 #   --holder TEXT [--lease S]     with --status and --inspect, take the lock of a deployment for S seconds; with other actions, renew it
+#   --planning                    with --holder, say that no step runs yet, so that no alert is muted
 #   --copy ID                     with --received and --moved, name the copy, so that the records of both nodes can be matched
 #   --earlier SECRET              take its value from before an unfinished deployment; can be repeated
 #   --keep SERVICE                leave a service as it is, even if this folder lacks it; can be repeated
@@ -74,7 +75,7 @@
 #   --status                     report health, data and records
 #   --inspect                    report the same, and the changes of a dry run
 #   --records                    report only the machine, its history and its recorded versions
-#   --lock                       only renew the lock; `--lock --hold` says that no step runs yet
+#   --lock                       only renew the lock
 #   --unlock                     release the lock
 #   --take-lock                  take the lock from another deployment, which then changes nothing more
 #   --send FOLDER                stop the users of a folder or volume, and print it as a tar archive
@@ -105,7 +106,8 @@
 #   --passwords WORK             `change` them in the running containers, `add` a new one to the backups, or `retire` the former ones
 #                                there
 #   --await-servers JOB          wait until the servers on this node accept the connections of a job
-#   --one-off NAME               write a script that runs one command in a new container of an installed container or job
+#   --compose-file NAME          report the installed compose file of a container or job
+#   --one-off NAME               write a script that runs one command in a new container of it, with the definition in this folder
 #   --fetch IMAGE                pull and keep the registry's build of a tag, and leave the tag of this node where it is
 #   --layers                     install Docker if it is missing, and report the layers of all images
 #   --save BUILD                 print a build as an archive
@@ -339,6 +341,7 @@ declare -A ACTIONS=(
     [database]='1 database_option changes'
     [passwords]='1 passwords_action changes'
     [await-servers]='1 await_servers changes'
+    [compose-file]='1 report_compose_file reads'
     [one-off]='1 prepare_one_off changes'
     [fetch]='1 fetch_image changes'
     [layers]='0 report_layers changes'
@@ -355,7 +358,7 @@ declare -A ACTIONS=(
 
 ACTION=install OPERANDS=() MODE='' WAY_BACK=120 FORCE='' ACCEPTED='' ANY_HOST='' DIFF='' NEW_SECRETS='' HOLDER='' LEASE=60 WITH_RESULT=''
 JOB_OPTION='' SUCCEEDED='' KEPT='' LEFT='' COPY='' START='' SNAPSHOT='' RESTORING='' NO_WAIT='' REBOOT_NEED=''
-WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS=''
+WITH_PROGRESS='' STARTING_TWICE='' RESTORED_SECRETS='' IS_PLANNING=''
 # The action before `--then`, with its operands.
 EARLIER_ACTION=()
 # DRY_RUN is the option. DRY is also set for the actions that only report, which can still take the lock of a deployment.
@@ -393,6 +396,7 @@ read_options() { # ARGUMENTS
         --twice) STARTING_TWICE+=" ${2-}" && shift ;;
         --then) EARLIER_ACTION=("$ACTION" ${OPERANDS[@]+"${OPERANDS[@]}"}) ;;
         --holder) HOLDER=${2-} && shift ;;
+        --planning) IS_PLANNING=yes ;;
         --lease) LEASE=${2:-none} && shift ;;
         --dry-run) DRY_RUN=yes DRY=yes ;;
         --diff) DIFF=yes ;;
@@ -558,8 +562,7 @@ advise_on() { # KIND NAME PURPOSE COMMAND EFFECT
 # The text ends with the command, so that it can be copied.
 broken_promise() { # KIND NAME "PROBLEM. CONSEQUENCE" PURPOSE COMMAND EFFECT
     problem "$1" "$2" "$3. $4: $5"
-    # A check from a user's copy of an earlier release names no effect.
-    if [ -n "${6-}" ]; then advise_on "$1" "$2" "${@:4}"; fi
+    advise_on "$1" "$2" "${@:4}"
 }
 
 past_event() { # SECONDS since it happened, and the arguments of `broken_promise`
@@ -910,7 +913,7 @@ run_with_secrets() ( # COMMAND...
 )
 
 # --- the definitions of containers --------------------------------------------------------------------------------
-# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text.
+# Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text, and none edits it.
 #
 # definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
 #   topology     the name of the cluster; its FILE is `-`
@@ -999,7 +1002,7 @@ add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     done <"$1/$DEFINITIONS"
 }
 
-# Releases up to 0.1.3 have no table. This relies on the layout of their files, and can also print words that are no mounts.
+# For a file that no table describes. This relies on the layout of the built-in template, and can also print words that are no mounts.
 search_compose_file() { # KIND COMPOSE-FILE
     case $1 in
     topology) sed -n '1s/.*Rendered by rancher-gen from the topology \([^ ]*\)[.;] .*/\1/p' "$2" ;;
@@ -1009,51 +1012,6 @@ search_compose_file() { # KIND COMPOSE-FILE
     writable) sed -nE '/:ro(,.*)?"$/d; s/^      - "([^":]*):.*/\1/p' "$2" ;;
     log-driver) sed -n 's/.*driver: "\([^"]*\)".*/\1/p' "$2" ;;
     esac
-}
-
-# Only for the copy of a file with one container, which is never installed.
-replace_image() { sed -i "s|^    image: .*|    image: \"$2\"|" "$1"; } # COMPOSE-FILE IMAGE
-
-# The same for the port of a stand-in, which Docker would choose otherwise.
-replace_host_port() { sed -i "s|\"127.0.0.1::|\"$2:|" "$1"; } # COMPOSE-FILE PORT
-
-# Only for a copy too. A key without entries would be invalid, so `volumes` goes with its last one.
-remove_mount() { # COMPOSE-FILE SOURCE
-    local text
-    text=$(grep -vF -- "- \"$2:" "$1" | awk 'key && /^      - / { print key } { key = "" } $0 == "    volumes:" { key = $0; next } { print }')
-    printf '%s\n' "$text" >"$1"
-}
-
-# Prints a compose file with the service `one-off`: one container, without all that leads clients to it or keeps it running.
-# The file of a job has only one. VARIABLES, a list in JSON, replace its environment.
-one_off_definition() { # COMPOSE-FILE CONTAINER VARIABLES|''
-    local name=$2
-    if [[ $1 == */compose.job@* ]]; then name=''; fi
-    variables=${3//\$/\$\$} awk -v name="$name" '
-        BEGIN { variables = ENVIRON["variables"]; has_health_checks = 1 }
-        /^ *#/ { next }
-        /^[^ ]/ { section = $1 }
-        /^version: .?2(\.0)?.?$/ { has_health_checks = 0 }
-        section == "name:" { next }
-        section != "services:" || /^[^ ]/ { print; next }
-        /^  [^ ]/ {
-            gsub(/[ ":]/, "")
-            is_chosen = name == "" || $0 "" == name ""
-            if (!is_chosen) next
-            print "  one-off:\n    logging: {driver: none}"
-            if (has_health_checks) print "    healthcheck: {disable: true}"
-            if (variables != "") print "    environment: " variables
-            next
-        }
-        !is_chosen { next }
-        /^    [^ ]/ { key = $1 }
-        key ~ /^(container_name|hostname|mac_address|ports|expose|labels):/ { next }
-        key ~ /^(command|depends_on|restart|healthcheck|logging|stdin_open|tty):/ { next }
-        key == "environment:" && variables != "" { next }
-        # The aliases and the fixed addresses.
-        key == "networks:" && /^        / { next }
-        key ~ /^(network_mode|pid|ipc):/ { sub(/service:/, "container:") }
-        { print }' "$1"
 }
 
 # Sets FOLDER_IMAGES, a line each. A folder without units is the bare installer of `rancher-gen status`.
@@ -1151,7 +1109,7 @@ certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificat
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
 mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
 
-# guard.sh describes the list, and version 0.1.3 has none.
+# guard.sh describes the list.
 need_for() { # SERVICE FOLDER
     [ ! -e "$ETC/guarded.list" ] ||
         folder=$2 awk -F"$TAB" -v service="$1" '$2 == service && $3 == ENVIRON["folder"] { print $4; exit }' "$ETC/guarded.list"
@@ -1257,18 +1215,40 @@ containers_of() { # STACK: the names of the containers that it should have
     done
 }
 
-service_of() { # CONTAINER: its service in this folder, or else its name without a number, as in web_2
+service_of() { # CONTAINER|PROCESS: its service in this folder, or else its name without a number, as in web_2
     local row name service
     for row in ${NAMES[@]+"${NAMES[@]}"}; do
         read -r name service _ <<<"$row"
         if [ "$name" = "$1" ]; then echo "$service" && return; fi
     done
-    if [[ $1 =~ _[0-9]+$ ]]; then echo "${1%_*}"; else echo "$1"; fi
+    if [[ $1 =~ _[0-9]+$ && " $PROCESSES " != *" $1 "* ]]; then echo "${1%_*}"; else echo "$1"; fi
 }
 
 project_of() { # STACK
     local name=${1,,}
     echo "rancher-gen-${name//./-}"
+}
+
+# --- the definition of a one-off container ---------------------------------------------------------------------------
+# Owns the files that `rancher-gen run` derives from an installed compose file, and brings in this folder.
+#
+# one-off.yaml has the service `one-off`. one-off.list has the values that this node decides on, as KIND<tab>VALUE:
+#   version       that of the file format, in YAML, if the file has one
+#   image         the name of the image
+#   environment   the variables, in YAML
+#   mount         a folder, file or volume, a tab, and its entry of `volumes` in YAML
+#   writable      a folder, file or volume that is not read-only
+
+has_one_off_definition() { [ -e "$HERE/one-off.yaml" ]; }
+
+one_off_definition() { print_file "$HERE/one-off.yaml"; }
+
+one_off_values() { sed -n "s/^$1$TAB//p" "$HERE/one-off.list"; } # KIND
+
+# Prints the file that Compose merges into the definition.
+one_off_override() { # IMAGE ENVIRONMENT|'' VOLUMES: the last two in YAML
+    one_off_values version | prefixed 'version: '
+    printf '%s\n' services: '  one-off:' "    image: \"$1\"" "    environment: ${2:-[]}" "    volumes: $3"
 }
 
 # --- the settings of host processes ----------------------------------------------------------------------------------
@@ -1346,17 +1326,7 @@ values_for() { # PROCESS starts-with|reloads-with: the secrets within texts whos
 }
 
 # Prints the sites that the installed proxy has in maintenance.
-sites_in_maintenance() {
-    is_process haproxy || return 0
-    # Version 0.1.4 has them only in comments of its configuration, which later versions do not write.
-    local config=/etc/haproxy/haproxy.cfg
-    read_file "$config"
-    if [[ $FILE_TEXT == *'# In maintenance: '* ]]; then
-        sed -n 's/^ *# In maintenance: //p' "$config" | sort -u
-    else
-        process_setting "$ETC" haproxy maintenance
-    fi
-}
+sites_in_maintenance() { if is_process haproxy; then process_setting "$ETC" haproxy maintenance; fi; }
 
 # --- the second ports of sites ---------------------------------------------------------------------------------------
 # Owns the folder second-ports. It has a file for each, with the first port and `alternates` or `temporary`.
@@ -2502,7 +2472,7 @@ run_one_off() { # FOLDER COMPOSE terminal|pipe COMMAND...
     # A secret can have the name of a variable of this script, so the command is complete before they are read.
     # shellcheck disable=SC2016,SC2086
     HOME=/root bash -c 'set -a; . "$0"; exec "$@"' "$folder/secrets.env" \
-        $2 -p "$name" -f "$folder/compose.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
+        $2 -p "$name" -f "$folder/compose.yaml" -f "$folder/override.yaml" run "${options[@]}" --name "$name" one-off "${@:4}" # never empty
     code=$?
     docker rm -fv "$name" >/dev/null 2>&1
     rm -rf "$folder"
@@ -2910,6 +2880,7 @@ findings_of_watcher() { print_file "$WATCHER_MEMORY/findings"; }
 
 # Generated from records.txt: the records that --uninstall removes once the services are gone.
 RECORDS_TO_FORGET=(
+    'format'
     'unfinished'
     'node'
     'environment'
@@ -3205,7 +3176,7 @@ CERTIFICATES=$ETC/certificates
 # --- the claims to data ----------------------------------------------------------------------------------------------
 # Owns the lists of the folders that services use or have left. Their lines are SERVICE<tab>FOLDER.
 
-# The data of the installed services. Version 0.1.0 has no such record.
+# The data of the installed services.
 USED_DATA=$STATE/data
 # The data that earlier services have left, until a deployment has reached all nodes.
 LEFT_DATA=$STATE/left
@@ -3250,7 +3221,7 @@ forget_left_data() { remove_file "$LEFT_DATA"; }
 RECORD=$STATE/record
 # JSON about the whole cluster, for the nodes that cannot report.
 CLUSTER_RECORD=$STATE/cluster.json
-# Its last line is JSON with the versions and the deployments. The line before it is a summary for these scripts, with words
+# Its second line is JSON with the versions and the deployments. The first one is a summary for these scripts, with words
 # NAME=VALUE: the `number`, `result` and `version` of the last deployment, and `rollback-to` while the cluster is rolled back.
 HISTORY=$STATE/history
 
@@ -3264,7 +3235,7 @@ keep_record() {
 }
 
 # Prints NODE<tab>SERVICE<tab>FOLDER for each folder in the cluster's record: the line of this node, or else of the first one.
-# It serves only the moves of version 0.1.2, which left no other record.
+# It serves only the moves without a line in `copies`. Their old nodes have no other record of them.
 cluster_data() {
     grep -so '"[^"\]*\\t[^"\]*\\t[^"]*"' "$CLUSTER_RECORD" | sed 's/^"//; s/"$//; s/\\t/\t/g' |
         awk -F"$TAB" -v node="$NODE" '$1 == node || !($3 in lines) { lines[$3] = $0 } END { for (folder in lines) print lines[folder] }'
@@ -3274,26 +3245,12 @@ cluster_data() {
 last_deployment() { # number|result|version|rollback-to...
     local summary name values=''
     IFS= read -r summary 2>/dev/null <"$HISTORY" || return
-    if [[ $summary == '{'* ]]; then summary=$(summary_of_released_history); fi
     for name in "$@"; do
         if [[ " $summary" =~ \ $name=([a-z0-9]+) ]]; then values+=${BASH_REMATCH[1]}; fi
         [ -n "$values" ] || return
         values+=$TAB
     done
     echo "${values%"$TAB"}"
-}
-
-# Version 0.1.4 and earlier write only the JSON. Its topologies cannot match, because their quotes are escaped.
-summary_of_released_history() {
-    local deployment name
-    local -A value_of=()
-    # The maps of images can have a service with the name of a field.
-    deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
-    for name in number result version is-rollback; do
-        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then value_of[$name]=${BASH_REMATCH[1]}; fi
-    done
-    if [ "${value_of[is-rollback]-}/${value_of[result]-}" = true/done ]; then value_of[rollback-to]=${value_of[number]-}; fi
-    for name in "${!value_of[@]}"; do printf '%s=%s ' "$name" "${value_of[$name]}"; done
 }
 
 # After a rollback, the operator's file can still have the release that failed.
@@ -3316,7 +3273,7 @@ write_cluster_record() { [[ -e $CLUSTER_RECORD && $(<"$CLUSTER_RECORD") == "$1" 
 
 has_history() { [ -e "$HISTORY" ]; }
 
-write_history() { write_private "$HISTORY" ${2:+"$2"} "$1"; } # JSON [SUMMARY]
+write_history() { write_private "$HISTORY" "$2" "$1"; } # JSON SUMMARY
 
 report_cluster_record() {
     local lines=() IFS=''
@@ -3487,6 +3444,7 @@ has_container_names() { [ -d "$STATE/hosts" ] && [ -e "$ETC/iptables/traffic.sh"
 KEPT_FOLDER=$STATE/folder
 # People run it to go back or to uninstall.
 KEPT_INSTALLER=$KEPT_FOLDER/install.sh
+KEPT_PORTS=$KEPT_FOLDER/ports.list
 KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 
 # `status` and the watcher bring a node.conf that has little more than the node's name.
@@ -3498,26 +3456,9 @@ is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }
 
 forget_folder() { change rm -rf "$KEPT_FOLDER"; }
 
-# Releases up to 0.1.3 have no such list.
-has_kept_ports() { [ -e "$KEPT_FOLDER/ports.list" ]; }
+is_kept_port() { file_has_line "$KEPT_PORTS" "$1"; } # LINE of ports.list
 
-is_kept_port() { file_has_line "$KEPT_FOLDER/ports.list" "$1"; } # LINE of ports.list
-
-# The folder can be of a release without this option.
-way_back_command() {
-    if [ -e "$KEPT_FOLDER" ] && ! grep -qse --hand-back "$KEPT_INSTALLER"; then
-        echo "$HERE/install.sh --hand-back"
-    else
-        echo "$KEPT_INSTALLER --hand-back"
-    fi
-}
-
-# The installer of 0.1.2 knows no fence. It would start a service on data that has moved, or hand the node back.
-renew_kept_installer() {
-    if grep -qse --hand-back "$KEPT_INSTALLER" && ! grep -qe --checksum "$KEPT_INSTALLER"; then
-        copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
-    fi
-}
+way_back_command() { echo "$KEPT_INSTALLER --hand-back"; }
 
 copy_this_folder() { # TO healthy|first
     local name
@@ -3560,6 +3501,50 @@ find_installed_address() {
         if [[ $'\n'$FILE_TEXT =~ $pattern ]]; then INSTALLED_ADDRESS=${BASH_REMATCH[1]} && return; fi
     done
     return 1
+}
+
+# --- the format of the records ---------------------------------------------------------------------------------------
+# Owns its number, and the run of the migrations. Afterwards each reader finds the format of this installer.
+
+# The number of the last migration that the records have had. Without this file, it is 0.
+FORMAT_RECORD=$STATE/format
+# A run that changes nothing keeps the converted records in a folder with this name and a suffix, until it ends.
+PREVIEWS=/run/rancher-gen-preview
+PREVIEW_FOLDER=''
+
+# It comes before the first reader, and after the lock of the installer.
+migrate_records() {
+    local format
+    read_file "$ROOT$FORMAT_RECORD"
+    format=${FILE_TEXT:-0}
+    [[ $format =~ ^(0|[1-9][0-9]{0,8})$ ]] || die "$FORMAT_RECORD is damaged, and nothing was changed. Remove it, then run this again"
+    if [ "$format" -gt "${#MIGRATIONS[@]}" ]; then
+        die "a later rancher-gen has written the records of this node, and nothing was changed. They have the format $format, and this one knows up to ${#MIGRATIONS[@]}. Update rancher-gen"
+    fi
+    if ! live; then return; fi
+    while [ "$format" -lt "${#MIGRATIONS[@]}" ]; do
+        format=$((format + 1))
+        "${MIGRATIONS[format]}"
+        # An empty machine stays empty.
+        if has_list; then write_file "$FORMAT_RECORD" "$format"; fi
+    done
+}
+
+record_format() { if live; then put_setting "$FORMAT_RECORD" "${#MIGRATIONS[@]}"; fi; }
+
+# A run that changes nothing points the variable to a copy in memory instead.
+convert_record() { # VARIABLE with the path, UMASK, LINES
+    if [ -z "$DRY" ]; then
+        change replace_file "$2" "${!1}" "${@:3}" || cannot_write "${!1}"
+    else
+        preview_record "$1" "${@:3}" || cannot_write "$PREVIEWS"
+    fi
+}
+
+preview_record() { # VARIABLE LINES
+    [ -n "$PREVIEW_FOLDER" ] || PREVIEW_FOLDER=$(mktemp -d "$PREVIEWS.XXXXXX") || return
+    printf -v "$1" %s "$PREVIEW_FOLDER/$1"
+    create_file 077 "${!1}" "${@:2}"
 }
 
 # --- gates -----------------------------------------------------------------------------------------------------------
@@ -3652,7 +3637,7 @@ state_of_data() { # FOLDER|VOLUME PATH
     local recorded present
     recorded=$(recorded_identity "$1")
     if [ -n "$recorded" ]; then present=$(identity_of "$2"); else present=''; fi
-    # With uutils, version 0.1.3 recorded whole seconds.
+    # An identity can have whole seconds. No migration can add the fraction, because the disk need not be mounted.
     if [[ $present == "$recorded" || ${present%.*} == "${recorded%.000000000}" ]]; then
         echo recorded
     elif missing_mount_of "$2" >/dev/null; then
@@ -3695,7 +3680,7 @@ rewrite_record() { "${@:2}" "$1" >"$1.new" && sync "$1.new" && mv -f "$1.new" "$
 # Owns the record `installed`, and the question whether a file is ours.
 
 # DIGEST, two spaces and PATH for each installed file, and `folder`, two spaces and PATH for each folder that was created for them.
-# With earlier releases, a full disk could leave it empty.
+# An empty list is damaged.
 LIST=$STATE/installed
 
 has_list() { [ -e "$ROOT$LIST" ]; }
@@ -3895,7 +3880,7 @@ hold_lock() { # take|renew
         if is_rebooting; then die "this node is about to reboot. Run this again when it is back"; fi
         remove_holder_folder
     fi
-    if [[ $1 == take || $ACTION/$JOB_OPTION == lock/hold ]]; then write_lock planning; else write_lock changing; fi
+    if [[ $1 == take || -n $IS_PLANNING ]]; then write_lock planning; else write_lock changing; fi
     exec 7>&-
 }
 
@@ -4013,7 +3998,7 @@ schedule_return_of_passwords() { # NAME of the timer; COMMAND... that reloads ss
 # --- the machine that was installed ----------------------------------------------------------------------------------
 # Owns its record, which tells it from a machine with a copy of its disk.
 
-# A digest of /etc/machine-id, and the node's address if the machine had that. Releases up to 0.1.4 have no such record.
+# A digest of /etc/machine-id, and the node's address if the machine had that. Without this record, no machine is a copy.
 # The hardware's UUID is left out, because a provider can change it without any copy.
 MACHINE_RECORD=/var/lib/rancher-gen/machine
 MACHINE_ID=/etc/machine-id
@@ -4092,6 +4077,56 @@ find_joined_address() {
     [[ $FILE_TEXT =~ $pattern ]] && JOINED_ADDRESS=${BASH_REMATCH[1]}
 }
 
+# --- the migrations --------------------------------------------------------------------------------------------------
+# Owns the conversion of old records. The number of a migration is the format that it leads to, so new ones go at the end.
+#
+# A migration writes through `convert_record`, and leaves a record alone that has its format already. So it can be repeated.
+# It needs neither Docker nor systemd, and has to expect a folder with nothing but install.sh and node.conf.
+
+MIGRATIONS=(
+    [1]=drop_invalid_addresses
+    [2]=renew_kept_installer
+    [3]=add_kept_ports
+    [4]=add_summary_to_history
+)
+
+# `taken-over` could have the words that Docker 29 prints for an absent address.
+drop_invalid_addresses() {
+    read_file "$TAKEN"
+    if [[ $FILE_TEXT != *'=invalid '* ]]; then return; fi
+    convert_record TAKEN 022 "$(sed -E "s/$US--(gateway|ip-range|ip6?)=invalid (IP|Prefix)//g" "$TAKEN")"
+}
+
+# A kept installer without --checksum knows no fence. It would start a service on data that has moved, or hand the node back.
+renew_kept_installer() {
+    if [ ! -e "$KEPT_INSTALLER" ] || grep -qe --checksum "$KEPT_INSTALLER"; then return; fi
+    copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
+}
+
+# The kept folder had no ports.list. Where a service chooses its own address, a helper of it can hold the port, so these count as kept.
+add_kept_ports() {
+    local lines
+    if [ ! -e "$KEPT_FOLDER" ] || [ -e "$KEPT_PORTS" ]; then return; fi
+    if lines=$(grep -s ' unknown$' "$HERE/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
+}
+
+# `history` had only the line of JSON. Its topologies cannot match, because their quotes are escaped.
+add_summary_to_history() {
+    local json deployment name summary=''
+    local -A value_of=()
+    if ! IFS= read -r json 2>/dev/null <"$HISTORY" || [[ $json != '{'* ]]; then return; fi
+    # The maps of images can have a service with the name of a field.
+    deployment=$(grep -os 'deployments":\[{.*' "$HISTORY" | sed -E 's/:\{[^{}]*\}//g; s/\}.*//')
+    for name in number result version is-rollback; do
+        if [[ $deployment =~ \"$name\":\"?([a-z0-9]+) && ${BASH_REMATCH[1]} != null ]]; then value_of[$name]=${BASH_REMATCH[1]}; fi
+    done
+    if [ "${value_of[is-rollback]-}/${value_of[result]-}" = true/done ]; then value_of[rollback-to]=${value_of[number]-}; fi
+    for name in number result version rollback-to; do
+        if [ -n "${value_of[$name]-}" ]; then summary+=${summary:+ }$name=${value_of[$name]}; fi
+    done
+    convert_record HISTORY 077 "$summary" "$json"
+}
+
 # --- the stops for a copy of data ------------------------------------------------------------------------------------
 # Owns the lists of what has to start again.
 
@@ -4110,7 +4145,7 @@ stopped_users() { cut -f1 "$STOPPED" | sort -u; }
 
 was_stopped_for_copy() { grep -qswF "$1" "$STOPPED"; } # USER
 
-# A line of an earlier release has no folder.
+# A line without a folder counts for every folder.
 # shellcheck disable=SC2016 # awk expands it
 forget_users_of() { folder=$1 filter_lines "$STOPPED" awk -F"$TAB" 'NF > 1 && $2 != ENVIRON["folder"]'; } # FOLDER
 
@@ -4139,7 +4174,7 @@ forget_paused_jobs() { remove_file "$PAUSED"; }
 # --- the identity of this node ---------------------------------------------------------------------------------------
 # Owns its recorded name and environment.
 
-# One line each. Version 0.1.0 has neither, and a topology without environments has no second one.
+# One line each. An image of --root has neither, and a topology without environments has no second one.
 NODE_RECORD=$STATE/node
 ENVIRONMENT_RECORD=$STATE/environment
 
@@ -4499,7 +4534,7 @@ has_secret_file() { [ -f "$SECRETS_OF_CONTAINERS/$1" ] && [ "$(digest "$SECRETS_
 #   second           the second host port of a site
 #   remote-checks    the `interval` of its health check, if a proxy on another node forwards to it
 #
-# A stand-in at the other port of its site also has a file for each of these marks. Release 0.1.4 wrote none.
+# A stand-in at the other port of its site also has a file for each of these marks.
 #
 #   ports            the host port of the regular container, and its own
 #   holder           the deployment that has started it
@@ -4582,9 +4617,6 @@ edit_records() { filter_lines "$TAKEN" awk -F"$US" -v OFS="$US" "$1"; } # AWK_PR
 copy_state() { # TARGET: `copying`, `copied`, or nothing
     target=$1 awk -F"$US" '$1 ~ /^cop/ && $2 == ENVIRON["target"] { state = $1 } END { print state }' "$TAKEN" 2>/dev/null
 }
-
-# With Docker 29, version 0.1.2 recorded these words for an absent address.
-valid_records() { sed -E "s/$US--(gateway|ip-range|ip6?)=invalid (IP|Prefix)//g" "$TAKEN"; }
 
 has_take_over() { [ -e "$TAKEN" ]; }
 
@@ -4805,7 +4837,7 @@ report_restores() {
     for service in $(services_with chosen); do report_row unfinished-choices "$service" "$(chosen_backup "$service")"; done
 }
 
-# Reports the installed `keep`, and the age of the oldest backup. 0.1.3 has not recorded that age.
+# Reports the installed `keep`, and the age of the oldest backup if that is recorded.
 report_retention() {
     local path service repository fields AGE
     for path in "$ETC"/backups/*/backup.conf; do
@@ -5085,7 +5117,7 @@ used_folders() {
         used_data
         return
     fi
-    # Version 0.1 recorded nothing, so Docker names the folders that its containers may write.
+    # A machine from an image of --root has no records, so Docker names the folders that its containers may write.
     can_ask_docker || return 0
     for name in $INSTALLED_CONTAINERS; do
         print_from_docker inspect -f '{{range .Mounts}}{{if and .RW (not .Name)}}{{println .Source}}{{end}}{{end}}' "$name" |
@@ -5158,7 +5190,7 @@ present_copies() {
     done < <(copies)
 }
 
-# Prints SERVICE<tab>FOLDER for the data that version 0.1.2 gave away while its service stayed installed, and so could start again.
+# Prints SERVICE<tab>FOLDER for the data of a move without a line in `copies`, whose service is still installed and so could start again.
 unfinished_moves() {
     local service folder known mounts HELD
     if ! has_node_record || ! has_cluster_record; then return; fi
@@ -5234,7 +5266,7 @@ data_missing_for() { # JOB
 
 INSTALLED_MEMBER_PROGRAM=/etc/patroni/member/run
 
-# Sets MEMBER_PROGRAM. An empty machine or an earlier release has none installed, so this folder comes first.
+# Sets MEMBER_PROGRAM. A machine can have none installed yet, so this folder comes first.
 find_member_program() { # SERVICE
     MEMBER_PROGRAM=$HERE/processes/$1/files$INSTALLED_MEMBER_PROGRAM
     [ -e "$MEMBER_PROGRAM" ] || MEMBER_PROGRAM=$INSTALLED_MEMBER_PROGRAM
@@ -5494,7 +5526,7 @@ health_all() {
 }
 
 # --- the installed version ----------------------------------------------------------------------------------------
-# Owns the snapshot of the installed units. It works from any folder, and on nodes that version 0.1 installed.
+# Owns the snapshot of the installed units. It works from any folder, and needs no record.
 
 INSTALLED_MODE=''
 # The containers of that mode, a name on each line. The present ones include the held ones that no compose file has any more.
@@ -5861,7 +5893,7 @@ report_reboot_need() { if [ -n "$REBOOT_NEED" ] && needs_reboot; then report nee
 # --- the members of a host process -----------------------------------------------------------------------------------
 # Owns the calls of its product's scripts, and the list of members that this node sees.
 
-# Sets MEMBER_SCRIPT. An installation of an earlier release has no scripts, so this folder comes first.
+# Sets MEMBER_SCRIPT. A machine can have none installed yet, so this folder comes first.
 find_member_script() { # PROCESS list|add|promote|remove|switch|take-lead
     local folder
     for folder in "$HERE" "$ETC"; do
@@ -6271,6 +6303,8 @@ main() { # ARGUMENTS
     read_settings
     if live; then respect_lock; fi
     if live && [ -z "$DRY" ]; then lock_installer; fi
+    # The lock is in memory, and a deployment has to release it whatever the records are.
+    if [[ $ACTION != *lock ]]; then migrate_records; fi
     note_interruption
     if [[ $ACTION != *lock && $ACTION != follow ]]; then read_installed; fi
     if [ -n "${EARLIER_ACTION[*]-}" ]; then dispatch_action "${EARLIER_ACTION[@]}" || exit; fi # never empty
@@ -6285,6 +6319,7 @@ dispatch_action() { # ACTION OPERANDS
 
 on_exit() {
     if [ -n "${FILLED_FILES-}" ]; then rm -rf "$FILLED_FILES"; fi
+    if [ -n "$PREVIEW_FOLDER" ]; then rm -rf "$PREVIEW_FOLDER"; fi
     if [ -n "${UNFINISHED_ONE_OFF-}" ]; then rm -rf "$UNFINISHED_ONE_OFF"; fi
     if has_doubts && [ -e /dev/fd/5 ]; then exec >&4 2>&5; fi
     if explain_doubt install.sh; then report_string error "$DOUBT"; fi
@@ -8213,7 +8248,7 @@ awaits_last_dump() { # FOLDER SERVICE
 stop_for_last_dump() { # SERVICE
     local folder
     [ "$(backup_setting "$ETC" "$1" METHOD 2>/dev/null)" = dump ] || die "the installed version of $1 has no \`backup\` with a dump, and it was not stopped"
-    # An installer of 0.1.3 starts the service again, and leaves that dump.
+    # A service that could start since its last dump can have later writes.
     if ! compgen -G "$UNITS/*.d/$FENCE" >/dev/null || exists_here "$1"; then forget_last_dump "$1"; fi
     with_installed_clients remember_addresses
     while IFS= read -r folder; do stop_writers "$folder" </dev/null; done < <(backup_setting "$ETC" "$1" FOLDERS)
@@ -8995,7 +9030,7 @@ take_over() {
     done
     for row in ${THEIR_NETWORKS[@]+"${THEIR_NETWORKS[@]}"}; do remove_their_network "$row"; done
     if takes_over_now; then
-        say "  note: the old containers stay, so that you can go back: $KEPT_INSTALLER --hand-back. Do not start or remove them with Compose, because the new containers use their volumes"
+        say "  note: the old containers stay, so that you can go back: $(way_back_command). Do not start or remove them with Compose, because the new containers use their volumes"
     fi
     for row in ${TO_RECORD[@]+"${TO_RECORD[@]}"}; do add_record "$row"; done
 }
@@ -9170,7 +9205,7 @@ refuse_old_data() { # [SERVICE]: only this one
 To bring the newest data here, use \`rancher-gen deploy FILE --move SERVICE\`"
 }
 
-# Stops a hand-back whose containers would serve data that has moved away. Version 0.1.2 recorded a move only for the cluster.
+# Stops a hand-back whose containers would serve data that has moved away. A move can be in the cluster's record alone.
 refuse_moved_data() { # the folders and volumes of the old containers, on standard input
     local folder node service moved problems=''
     moved=$(copies | cut -sf2; unfinished_moves | cut -f2)
@@ -9240,7 +9275,6 @@ fence() { # FOLDER|VOLUME
     # Docker starts some stopped containers at boot.
     for name in $writers; do remove_container "$name"; done
     if [ -n "$writers" ]; then change sync; fi
-    renew_kept_installer
 }
 
 # The installed files start no service on old data any more. A held process keeps its files, and so its drop-in.
@@ -9881,7 +9915,7 @@ process_files() { # SOURCE<tab>TARGET, a line each
     done
 }
 
-# The watcher has its own copy of this script, because the kept folder can be of an earlier release.
+# The watcher has its own copy of this script, because the kept folder can be of another version.
 alert_files() {
     local source
     if [ ! -d "$HERE/alerts" ]; then return; fi
@@ -10560,10 +10594,8 @@ find_new_port_claims() {
     while IFS= read -r line; do
         name=${line%% *}
         if [[ " $PROCESSES " != *" $name "* ]] && ! has_line "$STARTED_CONTAINERS" "$name"; then continue; fi
-        # Earlier releases have no list. A helper of a running service can hold its port.
-        if is_kept_port "$line" || { ! has_kept_ports && [[ $line == *' unknown' ]]; }; then
-            if is_running_here "$name"; then continue; fi
-        fi
+        # A helper of a running service can hold its port.
+        if is_kept_port "$line" && is_running_here "$name"; then continue; fi
         claims+=${claims:+$'\n'}$line
     done <"$HERE/ports.list"
 }
@@ -11768,6 +11800,7 @@ install_the_rest() {
     fi
     enable_units
     record_node
+    record_format
 }
 
 still_to_do() {
@@ -12541,12 +12574,17 @@ poll_connections() { # CONTAINER SECONDS
 # --- stand-ins: containers of the new version that start beside the regular ones -------------------------------------
 # Owns their start, their health and their removal.
 
+# Its compose file has variables for the image and for the host's side of its ports. Without a port, Docker chooses one.
 # shellcheck disable=SC2086
 create_stand_in() { # CONTAINER
+    local image host=127.0.0.1:
     find_stand_in_folder "$1"
-    if find_pinned_tag "$1"; then replace_image "$STAND_IN_FOLDER/compose.yaml" "$PINNED_TAG" || return; fi
-    if find_stand_in_ports "$1"; then replace_host_port "$STAND_IN_FOLDER/compose.yaml" "$NEW_PORT" || return; fi
-    run_with_secrets create_twin "$STAND_IN_FOLDER" -d $COMPOSE -p "$(project_of "stand-in_$1")"
+    find_image_name "$1"
+    image=$IMAGE_NAME
+    if find_pinned_tag "$1"; then image=$PINNED_TAG; fi
+    if find_stand_in_ports "$1"; then host=$NEW_PORT; fi
+    RANCHER_GEN_STAND_IN_IMAGE=$image RANCHER_GEN_STAND_IN_HOST=$host \
+        run_with_secrets create_twin "$STAND_IN_FOLDER" -d $COMPOSE -p "$(project_of "stand-in_$1")"
 }
 
 # It fails if nothing has started. No client reaches the new container yet.
@@ -13009,7 +13047,7 @@ hand_back() {
             ;;
         copied | former) say "  note: ${fields[3]} gets the data that it had at the take-over. Later changes are in $(place_of "${fields[1]}")" ;;
         esac
-    done < <(valid_records)
+    done < <(take_over_records)
     while IFS=$US read -ra fields; do
         if [ "${fields[0]}" = container ]; then (restore_container "${fields[@]:1}") || failed=yes; fi
     done < <(take_over_records)
@@ -13616,10 +13654,18 @@ remove_abandoned_one_offs() {
 
 # Sets `unit` and `file` of the caller.
 find_definition() { # CONTAINER|JOB
+    right_environment
     unit=$(job_unit "$1") file=$ETC/compose.job@$1.yaml
     if [ -e "$UNITS/$unit" ] && [ -e "$file" ]; then return 0; fi
     unit=${UNIT_OF[$1]-}
-    [ -n "$unit" ] && file=$(compose_file_of "$unit")
+    [ -n "$unit" ] || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
+    file=$(compose_file_of "$unit")
+}
+
+report_compose_file() { # CONTAINER|JOB
+    local unit file
+    find_definition "$1"
+    report_string compose-file "$(<"$file")"
 }
 
 # Prints the secrets that a unit gives to Compose. A file can be edited by hand, so no shell reads it directly.
@@ -13649,8 +13695,8 @@ provide_for_job() { # JOB FOLDER
 }
 
 # Sets `image` and `id` of the caller. During an unfinished deployment, a tag can be of another build than its user.
-find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definition
-    image=$(defined_in image "$3") id=''
+find_one_off_image() { # CONTAINER|JOB UNIT
+    image=$(one_off_values image) id=''
     if [ "$2" = "$(job_unit "$1")" ]; then
         id=$(borrowed_build "$1" "$image")
     elif ask_docker inspect --type=container -f '{{.Config.Image}} {{.Image}}' "$1"; then
@@ -13660,18 +13706,22 @@ find_one_off_image() { # CONTAINER|JOB UNIT COMPOSE-FILE with only its definitio
         die "the image $image of $1 is not on $NODE. To bring it there: $(command_to_install_again)"
 }
 
+# Sets `volumes` of the caller to a list in YAML.
 # A service that waits for a job lacks its new files. Docker would create folders in their place, and break the next installation.
-leave_out_absent_files() { # CONTAINER|JOB COMPOSE-FILE
-    local source
-    while IFS= read -r source; do
-        if [[ $source != "$ETC"/* && $source != "$STATE"/* ]] || [ -e "$source" ]; then continue; fi
-        say "  note: the container lacks $source, which $1 only gets when it starts"
-        change remove_mount "$2" "$source"
-    done <<<"$(defined_in mount "$2")"
+find_one_off_volumes() { # CONTAINER|JOB
+    local source entry entries=''
+    while IFS=$TAB read -r source entry; do
+        if [[ $source == "$ETC"/* || $source == "$STATE"/* ]] && [ ! -e "$source" ]; then
+            say "  note: the container lacks $source, which $1 only gets when it starts"
+        else
+            entries+=${entries:+, }$entry
+        fi
+    done < <(one_off_values mount)
+    volumes="[$entries]"
 }
 
 # What a command wrote to such data would be lost.
-refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
+refuse_superseded_data() { # CONTAINER|JOB
     local source
     if has_line "$(unfinished_restores)" "$1"; then die "$1 gets no container, because its restore is unfinished. \`rancher-gen status\` shows the command that finishes it"; fi
     while IFS= read -r source; do
@@ -13680,19 +13730,19 @@ refuse_superseded_data() { # CONTAINER|JOB COMPOSE-FILE
         fi
         # Its first file would make the folder count as the data.
         if is_lost "$source"; then die "$1 gets no container, because the data in $(place_of "$source") is gone or not mounted. \`rancher-gen status\` shows how to bring it back"; fi
-    done < <(defined_in writable "$2")
+    done < <(one_off_values writable)
 }
 
-warn_of_shared_data() { # CONTAINER COMPOSE-FILE
+warn_of_shared_data() { # CONTAINER
     local source sources=''
-    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(defined_in writable "$2")
+    while IFS= read -r source; do sources+="${sources:+ and }$(place_of "$source")"; done < <(one_off_values writable)
     if [ -n "$sources" ] && container_runs "$1"; then
         say "  note: $1 is running, and also writes to $sources. If it is a database, do not start a second server there"
     fi
 }
 
-fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
-    local definition=$2/compose.yaml image id compose variables='' secrets
+fill_one_off() { # CONTAINER|JOB FOLDER UNIT
+    local image id compose variables='' volumes secrets
     if [ "$3" = "$(job_unit "$1")" ]; then
         secrets=$(secrets_of_unit "$3") || exit 1
         write_private "$2/secrets.env" "$secrets"
@@ -13700,15 +13750,16 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
     elif is_on_hold "$1"; then
         # The compose file can already be that of the next version.
         variables=$(print_from_docker inspect --type=container -f '{{json .Config.Env}}' "$1")
+        variables=${variables//\$/\$\$}
     fi
     secrets=$(secrets_of_unit "$3") || exit 1
     write_private "$2/secrets.env" "$secrets"
-    write_private "$definition" "$(one_off_definition "$4" "$1" "$variables")"
-    refuse_superseded_data "$1" "$definition"
-    find_one_off_image "$1" "$3" "$definition"
-    change replace_image "$definition" "$id"
-    leave_out_absent_files "$1" "$definition"
-    warn_of_shared_data "$1" "$definition"
+    refuse_superseded_data "$1"
+    find_one_off_image "$1" "$3"
+    find_one_off_volumes "$1"
+    write_private "$2/compose.yaml" "$(one_off_definition)"
+    write_private "$2/override.yaml" "$(one_off_override "$id" "${variables:-$(one_off_values environment)}" "$volumes")"
+    warn_of_shared_data "$1"
 
     compose=$(grep '^Exec' "$UNITS/$3" | grep -o '/[^ =]*docker[- ]compose' | head -n1)
     write_private "$2/run.sh" "$(declare -f watch_one_off run_one_off)" "run_one_off $2 '$compose' \"\$@\""
@@ -13720,8 +13771,8 @@ fill_one_off() { # CONTAINER|JOB FOLDER UNIT COMPOSE-FILE
 prepare_one_off() { # CONTAINER|JOB
     local unit file folder
     if ! live || [ -n "$DRY" ]; then die "--one-off is for the running host, without --root and --dry-run"; fi
-    right_environment
-    find_definition "$1" || die "$1 is not installed on $NODE. \`rancher-gen status\` shows where it is"
+    has_one_off_definition || die "--one-off needs the definition that \`rancher-gen run\` brings"
+    find_definition "$1"
     if docker_is_stopped || ! engine_answers; then die "Docker is stopped. To start it: systemctl start docker"; fi
     if is_held_back "$1"; then die "$1 gets no container: $(why_held_back "$1")"; fi
     remove_abandoned_one_offs
@@ -13732,7 +13783,7 @@ prepare_one_off() { # CONTAINER|JOB
     write_private "$folder/prepared" "$1"
     # A failure must leave no secrets behind.
     UNFINISHED_ONE_OFF=$folder
-    fill_one_off "$1" "$folder" "$unit" "$file"
+    fill_one_off "$1" "$folder" "$unit"
     UNFINISHED_ONE_OFF=''
     report_string one-off-script "$folder/run.sh"
     say "$NODE: to run one command: bash $folder/run.sh terminal|pipe COMMAND..."
@@ -13816,7 +13867,7 @@ report_state() {
     report_builds
     if ! is_installed; then return; fi
     report installed true
-    # A node that rancher-gen 0.1 installed has units and no record.
+    # A machine from an image of --root has units and no record.
     if was_healthy || ! has_node_record; then report was-healthy true; fi
     report_history
     report_services

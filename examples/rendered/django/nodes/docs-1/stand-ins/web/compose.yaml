@@ -4,11 +4,11 @@ name: "rancher-gen-stand-in_web"
 services:
   rancher-gen-stand-in:
     container_name: "rancher-gen-stand-in.web"
-    image: "documents-web"
+    image: "${RANCHER_GEN_STAND_IN_IMAGE}"
     networks:
       - "rancher-gen-172.16.252.0-22"
     ports:
-      - "127.0.0.1::8000"
+      - "${RANCHER_GEN_STAND_IN_HOST}:8000"
     environment:
       ALLOWED_HOSTS: "docs.example.com"
       SECRET_KEY: "${SECRET_KEY:?write it into /etc/rancher-gen/secrets.env}"

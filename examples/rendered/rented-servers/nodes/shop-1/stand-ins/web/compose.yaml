@@ -4,11 +4,11 @@ name: "rancher-gen-stand-in_web"
 services:
   rancher-gen-stand-in:
     container_name: "rancher-gen-stand-in.web"
-    image: "example/shop:1.0.0"
+    image: "${RANCHER_GEN_STAND_IN_IMAGE}"
     networks:
       - "rancher-gen-172.16.252.0-22"
     ports:
-      - "127.0.0.1::3000"
+      - "${RANCHER_GEN_STAND_IN_HOST}:3000"
     environment:
       PGHOST: "db"
       PGPASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"

@@ -4,11 +4,11 @@ name: "rancher-gen-stand-in_web"
 services:
   rancher-gen-stand-in:
     container_name: "rancher-gen-stand-in.web"
-    image: "shop-web"
+    image: "${RANCHER_GEN_STAND_IN_IMAGE}"
     networks:
       "rancher-gen_web_02e4dc": {}
     ports:
-      - "127.0.0.1::3000"
+      - "${RANCHER_GEN_STAND_IN_HOST}:3000"
     environment:
       PGHOST: "db"
       PGUSER: "shop"
