@@ -93,7 +93,7 @@ fn a_file_whose_facts_are_not_certain_is_left_out_of_the_table() {
     }
 }
 
-/// A held job, an interrupted run and the installer of 0.1.3 all leave a file of one version beside the table of another.
+/// A held job and an interrupted run leave a file of one version beside the table of another.
 #[test]
 fn the_table_does_not_answer_for_another_version_of_a_file() {
     with_template(str::to_owned).check(
@@ -112,4 +112,23 @@ fn the_table_does_not_answer_for_another_version_of_a_file() {
             ("rm $ETC/compose.job@*; image_of_job report; installed_images", "db:1"),
         ],
     );
+}
+
+#[test]
+fn a_one_off_container_gets_no_mount_of_a_file_that_its_service_still_lacks() {
+    let node = Node::new();
+    node.write("etc/rancher-gen/files/old", "");
+    node.write(
+        "one-off.list",
+        "version\t\"2.0\"\nmount\t~/srv\t\"a:/a\"\nmount\t~/etc/rancher-gen/files/new\t\"b:/b\"\n\
+         mount\t~/etc/rancher-gen/files/old\t\"c:/c\"\n",
+    );
+    let printed = r#"note: the container lacks ~/etc/rancher-gen/files/new, which web only gets when it starts
+version: "2.0"
+services:
+  one-off:
+    image: "sha256:1"
+    environment: []
+    volumes: ["a:/a", "c:/c"]"#;
+    node.check("", &[(r#"find_one_off_volumes web; one_off_override sha256:1 '' "$volumes""#, printed)]);
 }

@@ -3,11 +3,13 @@
 mod acme;
 mod backups;
 mod clients;
+mod decisions;
 mod definitions;
 mod functions;
 mod health;
 mod identities;
 mod kubernetes;
+mod migrations;
 mod moves;
 mod ports;
 mod problems;

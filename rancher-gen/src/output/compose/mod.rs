@@ -29,6 +29,7 @@ use rancher_topology::topology::{
 };
 
 use definitions::Definitions;
+pub(crate) use definitions::Mount;
 pub(crate) use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub(crate) use health::{period, probes};
@@ -210,6 +211,18 @@ pub(crate) fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
 pub(super) fn stacks_with_jobs(topology: &Topology, node: NodeId) -> Vec<Stack> {
     let jobs = topology.containers_on(node).filter(|i| topology[topology[*i].service].is_job());
     stacks(topology, node).into_iter().chain(jobs.map(|job| Stack::of_job(topology, job))).collect()
+}
+
+/// Returns each container of a node that has a `container-name`, with its service.
+pub(super) fn renamed_containers(topology: &Topology, node: NodeId) -> Vec<(String, String)> {
+    let mut renamed = Vec::new();
+    for instance in topology.containers_on(node) {
+        let service = &topology[topology[instance].service];
+        if service.options.container_name.is_some() {
+            renamed.push((topology.container_name(instance).to_string(), service.name.to_string()));
+        }
+    }
+    renamed
 }
 
 /// Returns whether a compose file can start the containers of `started_by`.
