@@ -31,6 +31,12 @@ const EXAMPLES: [(&str, &[&str]); 14] = [
     ("rendered/fleet", &["fleet/fleet.yaml", "--node", "node-1"]),
 ];
 
+/// The example that has all its files.
+const COMPLETE: &str = "rendered/three-servers";
+
+/// The other examples lack these long files, which are nearly the same for every topology.
+const GENERIC: [&str; 3] = ["install.sh", "probe.sh", "index.html"];
+
 #[derive(Clone, PartialEq, Eq, Hash)]
 enum Entry {
     File { text: String, executable: bool },
@@ -75,6 +81,9 @@ fn render_all(examples: &Path) -> BTreeMap<PathBuf, Entry> {
             rancher_gen(examples, &[&["render", "--out", target.to_str().unwrap()], arguments].concat());
         assert_eq!(ran.code, Some(0), "{}", ran.err);
         for (path, file) in read(out.path(), folder.as_ref()) {
+            if folder != COMPLETE && GENERIC.iter().any(|name| path.ends_with(name)) {
+                continue;
+            }
             let first = first_copies.entry(file.clone()).or_insert_with(|| path.clone());
             let entry = if *first == path { file } else { Entry::Link(link(&path, first)) };
             all.insert(path, entry);

@@ -351,7 +351,7 @@ impl Member {
 }
 
 /// Returns true if the file sets no outbound rules for the group.
-pub(super) fn leaves_outbound_to_flows(topology: &Topology, group: GroupRef) -> bool {
+pub(crate) fn leaves_outbound_to_flows(topology: &Topology, group: GroupRef) -> bool {
     topology.groups.get(group.0).is_none_or(|group| group.outbound.is_none())
 }
 

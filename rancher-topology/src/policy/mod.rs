@@ -28,8 +28,8 @@ pub use admission::{
 pub(crate) use admission::{HostTraffic, is_large};
 pub(crate) use direct::published_ports;
 pub use direct::{DirectRouting, needs_direct_routing};
-pub(crate) use groups::public;
 pub use groups::{EffectiveGroup, EffectiveRule, GroupRef, Member, RulePeer, RulePlace, SecurityPolicy};
+pub(crate) use groups::{leaves_outbound_to_flows, public};
 pub use host::{HostPolicy, HostRule, PeerSet, host_policies};
 #[cfg(feature = "audit")]
 pub(crate) use host_packets::of_traffic;

@@ -46,7 +46,7 @@ impl<'t> Server<'t> {
         });
         let all: Vec<String> = service.arguments().into_iter().chain(variables).collect();
         let settings = Words::of(all.iter().map(String::as_str));
-        Some(Self { product, known, image, reference, topology, id, settings })
+        Some(Self { product, known, image, topology, id, settings, reference })
     }
 
     /// Returns whether the image has a known name under an unknown publisher, who can have chosen other folders.

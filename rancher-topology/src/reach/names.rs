@@ -13,11 +13,13 @@ use crate::wording::with_and_at_most;
 const MOST: usize = 4;
 
 /// Joins the result of [`all_names`]. A long list ends in "and N more".
+#[must_use]
 pub fn names(topology: &Topology, ends: &[ReachEndpoint]) -> String {
     with_and_at_most(&all_names(topology, ends), MOST)
 }
 
 /// Returns the names of endpoints. A complete pool or service is named once, with its size.
+#[must_use]
 pub fn all_names(topology: &Topology, ends: &[ReachEndpoint]) -> Vec<String> {
     let mut pools: BTreeMap<PoolId, usize> = BTreeMap::new();
     let mut services: BTreeMap<ServiceId, usize> = BTreeMap::new();

@@ -9,7 +9,9 @@ use super::path::Question;
 use crate::diagnostic::Span;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::haproxy::balancer_endpoints;
-use crate::policy::{Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed, yaml};
+use crate::policy::{
+    Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed, leaves_outbound_to_flows, yaml,
+};
 use crate::scalar::Ports;
 use crate::topology::{External, GroupId, NodeId, Origin, ServiceKind};
 
@@ -108,7 +110,7 @@ fn change(
     let is_stated = reach.policy[group].origin == Origin::Stated;
     let from_flows = match direction {
         Direction::Inbound => !is_stated,
-        Direction::Outbound => reach.policy.follows_flows(topology, group),
+        Direction::Outbound => leaves_outbound_to_flows(topology, group),
     };
     if from_flows && let Some(change) = declared(reach, question) {
         return Some(change);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 
-use rancher_topology::rollout::stored_data;
+use rancher_topology::product::stored_data;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

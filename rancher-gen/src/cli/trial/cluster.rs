@@ -138,9 +138,9 @@ impl Trial {
             .and("save a dump from there with --fetch, and restore it here with --from-file"));
         }
         let is_pulled = |name: &str| options.pull.iter().any(|pulled| pulled == name);
-        let pulled =
+        let mut pulled =
             topology.services.iter().filter(|service| is_pulled(&service.name) && service.build().is_none());
-        if let Some(image) = pulled.filter_map(|service| service.image()).next() {
+        if let Some(image) = pulled.find_map(|service| service.image()) {
             return Err(Failure::said(
                 Exit::Usage,
                 "the nodes of a trial get their images from your Docker, and not from a registry",

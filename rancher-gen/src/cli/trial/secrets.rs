@@ -73,7 +73,7 @@ pub(super) fn complete(
 /// Fails if Rails would get a random key for its encrypted credentials.
 pub(super) fn check_master_key(topology: &Topology, folder: &Path, random: &[String]) -> Result<(), Failure> {
     const FILES: [&str; 2] = ["config/credentials.yml.enc", "config/credentials/production.yml.enc"];
-    let mut builds = topology.services.iter().flat_map(|service| service.build());
+    let mut builds = topology.services.iter().filter_map(|service| service.build());
     if random.iter().any(|name| name == "RAILS_MASTER_KEY")
         && builds.any(|build| FILES.iter().any(|file| folder.join(&build.context).join(file).exists()))
     {

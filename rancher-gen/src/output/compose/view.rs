@@ -187,7 +187,9 @@ pub(super) fn stand_in(
     file.heading =
         format!("The container that serves while {} is replaced.", topology.container_name(instance));
     // Docker forwards packets only to the ports that a container publishes somewhere.
-let ports = topology[topology[instance].service].switched_ports().map(|port| format!("\"${{RANCHER_GEN_STAND_IN_HOST}}:{}\"", port.container));
+    let ports = topology[topology[instance].service]
+        .switched_ports()
+        .map(|port| format!("\"${{RANCHER_GEN_STAND_IN_HOST}}:{}\"", port.container));
     let ports: std::collections::BTreeSet<String> = ports.collect();
     for service in &mut file.services {
         service.key = Raw::word("rancher-gen-stand-in");
@@ -257,7 +259,7 @@ fn service(
     Ok(Service {
         key: key(topology, instance)?,
         container: stack.container(topology, instance),
-image: plain(service.image().unwrap_or_default())?,
+        image: plain(service.image().unwrap_or_default())?,
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),

@@ -21,6 +21,7 @@ pub struct Data {
 }
 
 /// Describes each change in words.
+#[must_use]
 pub fn all(old: &Topology, new: &Topology, changes: &[DataChange]) -> Vec<Data> {
     changes.iter().map(|change| one(old, new, change)).collect()
 }
@@ -117,6 +118,7 @@ fn effect_of_image(mismatch: &ImageMismatch, old_image: &str, stored: &str) -> S
 }
 
 /// Describes a folder of the node, or a path that starts with the name of a volume.
+#[must_use]
 pub fn place(path: &str) -> String {
     match path.split_once('/') {
         Some(("", _)) => path.to_owned(),

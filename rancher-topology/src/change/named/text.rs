@@ -187,6 +187,7 @@ fn quorum(change: &QuorumChange) -> String {
 }
 
 /// Joins names with commas. A long list ends in "and N more".
+#[must_use]
 pub fn few(names: &[String]) -> String {
     if names.len() <= MOST {
         return names.join(", ");

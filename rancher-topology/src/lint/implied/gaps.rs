@@ -12,7 +12,8 @@ use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Lint};
 use crate::policy::haproxy::balancer_endpoints;
 use crate::policy::{
-    Direction, Endpoints, Gates, Member, ServiceRange, Side, Unfixed, Verdict, is_large, public, yaml,
+    Direction, Endpoints, Gates, Member, ServiceRange, Side, Unfixed, Verdict, is_large,
+    leaves_outbound_to_flows, public, yaml,
 };
 use crate::scalar::{Ports, Protocol};
 use crate::topology::{External, NodeId, PoolId, ServiceId, ServiceNetwork};
@@ -198,7 +199,7 @@ impl<'c> Gaps<'c> {
             members.retain(|member| match direction {
                 Direction::Inbound => policy.is_in_stated_group(*member),
                 Direction::Outbound => {
-                    !policy.groups_of(*member).iter().any(|own| policy.follows_flows(topology, *own))
+                    !policy.groups_of(*member).iter().any(|own| leaves_outbound_to_flows(topology, *own))
                 }
             });
             for group in policy.smallest_groups(topology, &members) {

@@ -161,11 +161,6 @@ impl SecurityPolicy {
             })
         })
     }
-
-    /// Returns true if the group's outbound rules are derived from the flows of its members.
-    pub(crate) fn follows_flows(&self, topology: &Topology, group: GroupRef) -> bool {
-        crate::policy::groups::leaves_outbound_to_flows(topology, group)
-    }
 }
 
 impl<'t> Gates<'t> {

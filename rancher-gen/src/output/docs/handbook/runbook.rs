@@ -110,7 +110,7 @@ impl Lines {
 
 pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook, Unquotable> {
     let has_build_secrets =
-        topology.services.iter().flat_map(|service| service.build()).any(|build| !build.secrets.is_empty());
+        topology.services.iter().filter_map(|service| service.build()).any(|build| !build.secrets.is_empty());
     let has_node_secrets = *topology.deploy != Deploy::SystemsManager
         && (topology.alerts.is_some()
             || topology.services.iter().any(|service| service.secrets().next().is_some()));
