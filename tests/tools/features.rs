@@ -16,6 +16,15 @@ fn only_the_feature_cli_has_the_crates_of_the_program() {
     }
 }
 
+#[test]
+fn a_program_that_only_renders_has_no_crate_for_deployment_or_import() {
+    let only_rendering = dependencies(&["--no-default-features"]);
+    for (feature, name) in [("deploy", "humantime"), ("deploy", "tempfile"), ("import", "percent-encoding")] {
+        assert!(dependencies(&["--no-default-features", "--features", feature]).contains(name), "{name}");
+        assert!(!only_rendering.contains(name), "{name}");
+    }
+}
+
 /// Returns the names of the packages that a build of rancher-gen compiles.
 fn dependencies(options: &[&str]) -> BTreeSet<String> {
     let tree = run(Command::new("cargo")
