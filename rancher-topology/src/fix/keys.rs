@@ -75,8 +75,8 @@ impl Editor<'_> {
                 return None;
             }
             let Kind::Mapping(entries) = &self.tree.nodes[at].kind else { return None };
-            let is_key = |(name, _): &(NodeId, NodeId)| matches!(&self.tree.nodes[*name].kind, Kind::Scalar { text, .. } if text == key);
-            let Some(position) = entries.iter().position(is_key) else {
+            let Some(position) = entries.iter().position(|(name, _)| self.tree.scalar(*name) == Some(key))
+            else {
                 // A new key could hide an inherited value.
                 return (!self.tree.inherits(at)).then_some(Place::Missing(at, &keys[depth..]));
             };

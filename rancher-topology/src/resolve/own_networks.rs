@@ -1,9 +1,10 @@
 //! Divides the service network among the services, if the file has `container-firewall`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
@@ -123,11 +124,7 @@ fn own_network(topology: &Topology, service: &Service, subnet: Ipv4Net) -> OwnNe
 }
 
 fn most_on_one_node(placement: &[NodeId]) -> usize {
-    let mut counts: BTreeMap<NodeId, usize> = BTreeMap::new();
-    for node in placement {
-        *counts.entry(*node).or_default() += 1;
-    }
-    counts.into_values().max().unwrap_or(0)
+    placement.iter().counts().into_values().max().unwrap_or(0)
 }
 
 fn unusable(message: String, span: Span) -> Diagnostic {

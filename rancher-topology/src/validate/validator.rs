@@ -114,10 +114,8 @@ impl<'a> Validator<'a> {
     /// [`Report::path_of`] locates a finding in the document. The spans refer to [`Report::text`], which is that file.
     #[must_use]
     pub fn document(&self, document: &Document) -> Report {
-        Report {
-            lists_of_document: Some(document.lists_without_brackets()),
-            ..self.text(&document.to_yaml())
-        }
+        let (text, bare_lists) = document.to_yaml_and_bare_lists();
+        Report { lists_of_document: Some(bare_lists), ..self.text(&text) }
     }
 
     /// Applies the safe fixes of all lints to a text, until none is left. Comments and layout stay.

@@ -43,16 +43,10 @@ pub(super) fn confirm(question: &str) -> Result<bool, Failure> {
 }
 
 /// Returns true if the terminal does not echo its input, as during a prompt for a password.
-#[cfg(unix)]
 pub(super) fn hides_input() -> bool {
     use rustix::termios::{LocalModes, tcgetattr};
 
     tcgetattr(std::io::stderr()).is_ok_and(|settings| !settings.local_modes.contains(LocalModes::ECHO))
-}
-
-#[cfg(not(unix))]
-pub(super) fn hides_input() -> bool {
-    false
 }
 
 /// From now on, SIGINT and SIGTERM print this text before they end the program.
@@ -61,12 +55,10 @@ pub(super) fn hides_input() -> bool {
 pub(in crate::cli) fn on_interruption(advice: String) {
     let earlier = std::mem::replace(&mut *locked(&ADVICE), advice);
     if earlier.is_empty() {
-        #[cfg(unix)]
         watch_signals();
     }
 }
 
-#[cfg(unix)]
 fn watch_signals() {
     use signal_hook::consts::{SIGINT, SIGTERM};
 

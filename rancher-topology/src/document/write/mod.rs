@@ -78,8 +78,8 @@ impl Document {
         print::file(&file, &layout.comments)
     }
 
-    /// Returns the paths of the lists that [`Self::to_yaml`] writes as a single value.
-    pub(crate) fn lists_without_brackets(&self) -> HashSet<KeyPath> {
+    /// Returns the text of [`Self::to_yaml`], and the paths of the lists that it has as a single value.
+    pub(crate) fn to_yaml_and_bare_lists(&self) -> (String, HashSet<KeyPath>) {
         let mut paths = HashSet::new();
         let file = self.written();
         let mut open = vec![(KeyPath::default(), &file)];
@@ -97,7 +97,7 @@ impl Document {
                 Value::Word(_) | Value::Text(_) | Value::Anchor(..) => {}
             }
         }
-        paths
+        (print::file(&file, &Comments::default()), paths)
     }
 
     fn written(&self) -> Value {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::document::ContainerFirewall;
 use rancher_topology::flow::{FlowEndpoint, FlowGraph, Route};
@@ -125,9 +126,7 @@ fn add_waiting_clients(topology: &Topology, plan: &mut Plan) {
 fn with_several_on_a_node(topology: &Topology) -> Vec<&str> {
     let mut names = Vec::new();
     for id in topology.service_ids().filter(|id| topology.own_network(*id).is_some()) {
-        let mut nodes = topology[id].placement.clone();
-        nodes.sort_unstable();
-        if nodes.windows(2).any(|pair| pair[0] == pair[1]) {
+        if !topology[id].placement.iter().all_unique() {
             names.push(topology[id].name.as_str());
         }
     }
