@@ -116,7 +116,7 @@ fn changed_images(
     if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
 }
 
-/// Names the build of an image that is built from source. Version 0.1.3 recorded no commit, so the file also tells which images are.
+/// Names the build of an image that is built from source. A record can lack the commit, so the file also tells which images are.
 fn built_version(topology: &Topology, deployment: &Deployment, image: &str) -> Option<String> {
     let commit = deployment.build_commits.get(image).map(String::as_str);
     let is_built =

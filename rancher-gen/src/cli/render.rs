@@ -184,7 +184,7 @@ fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Re
     Ok(Selection { only, node })
 }
 
-/// Withholds the files that the previous render took from outside the project. Manifests of 0.1.1 do not list them.
+/// Withholds the files that the previous render took from outside the project. A stored manifest can lack their list.
 ///
 /// Without the previous topology, any configuration file in the folder can be one.
 fn withhold_earlier(

@@ -25,7 +25,7 @@ pub(super) fn digest(
     let root = folder.join(&spec.context);
     let mut hash = Sha256::new();
     hash.update(serde_json::to_vec(&(platform, &spec.target, args))?);
-    // A build without secrets keeps the digest that 0.1.3 has recorded.
+    // An empty list adds nothing, because the nodes have recorded the digests of builds without secrets that way.
     for (id, secret) in &spec.secrets {
         hash.update(serde_json::to_vec(&(id, secret.as_str()))?);
     }

@@ -66,7 +66,7 @@ fn keep(path: &Path, text: &str) -> Result<(), TreeError> {
     fs::rename(&new, path).map_err(io)
 }
 
-/// Returns the text that [`keep_source`] saved, if any. Folders from older versions have none.
+/// Returns the text that [`keep_source`] saved, if the folder has one.
 ///
 /// # Errors
 /// When the file cannot be read.

@@ -61,7 +61,7 @@ pub(super) fn differences(
             "pids-limit" if expected.iter().all(|limit| limit == "-1" || limit == "0") => {
                 found.iter().all(|limit| limit == "-1")
             }
-            // A node that 0.1.0 installed can still use Docker's default bridge.
+            // An installed container can still be on Docker's default bridge.
             "network" if topology.docker_bridges(id).is_empty() => {
                 !found.iter().any(|name| name.starts_with("rancher-gen_"))
             }

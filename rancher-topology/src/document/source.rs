@@ -491,7 +491,7 @@ mod tests {
         }
     }
 
-    /// YAML 1.2 forbids these forms, but 0.1.6 reads them.
+    /// YAML 1.2 forbids these forms, but stored files can have them.
     #[test]
     fn stored_files_with_lax_yaml_are_read() {
         for (text, expected) in [

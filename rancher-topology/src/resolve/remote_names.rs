@@ -1,6 +1,6 @@
 //! Derives the published port and the entry in `/etc/hosts` for a server on another node.
 //!
-//! Both would change the containers of a file from 0.1.2. So a file needs `hosts` or a derived network for them. Any other
+//! Both would change the deployed containers of a stored file that has neither `hosts` nor a derived network. So such a
 //! file gets only the names whose absence is an error.
 //!
 //! The ports are only in the topology (`derived_ports`), and not in the document.
@@ -47,7 +47,7 @@ struct Connection<'a> {
     client: ServiceId,
     traffic: &'a Traffic,
     allowances: &'a [Allowance],
-    /// False if the file can be one of 0.1.2.
+    /// False if the file has neither `hosts` nor a derived network.
     is_complete: bool,
 }
 

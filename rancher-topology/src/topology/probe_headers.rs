@@ -1,6 +1,6 @@
 //! The headers of a service's HTTP probe, which asks as its load balancers do.
 //!
-//! The check inside a container lacks `X-Forwarded-Proto`, so that its definition stays as released.
+//! The check inside a container lacks `X-Forwarded-Proto`, because a changed definition would recreate the deployed containers.
 
 use super::{Known, Listener, Probe, Service, TargetGroup, Topology};
 use crate::scalar::ListenerProtocol;

@@ -292,7 +292,7 @@ impl Trial {
     /// Writes files into the volume, and lets the internet apply its settings.
     pub(super) fn write(&self, files: &BTreeMap<String, String>) -> Result<(), Failure> {
         let archive = archive_of(files).map_err(|error| Failure::io("the trial's settings", &error))?;
-        // The browser's requests wait while DNS restarts. The script of an earlier release's trial does not do this itself.
+        // The browser's requests wait while DNS restarts. The script cannot see to that, because an existing trial keeps its image.
         let script = r#"pkill -STOP tinyproxy; trap 'pkill -CONT tinyproxy || true' EXIT; "$0" configure"#;
         docker::exec_with_input(&self.internet(), &["bash", "-c", script, INTERNET_SCRIPT], &archive)
             .map(drop)

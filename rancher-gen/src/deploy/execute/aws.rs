@@ -175,7 +175,7 @@ impl<'a> Recorded<'a> {
         self.version.tree.get("terraform/data").map_or("", |file| &file.contents)
     }
 
-    /// The policy of 0.1.2 allows no release, and still serves for a version that Terraform has uploaded.
+    /// An attached `deploy_policy` can lack the right to upload a release. It still serves for a version that Terraform has uploaded.
     fn published(&self, result: Result<(), String>) -> Result<(), String> {
         let Err(reason) = result else { return Ok(()) };
         let text = format!(

@@ -51,6 +51,7 @@ pub struct DatabaseCopy {
     /// The time up to which the copy has the writes of the archive. Without it, the copy has a backup.
     pub time: Option<PointInTime>,
     /// The id of the backup, or the name of the archive. Default: the plan chooses, as for a restore.
+    // A saved survey can have this value under the key `archive`.
     #[serde(alias = "archive")]
     pub backup: Option<String>,
 }

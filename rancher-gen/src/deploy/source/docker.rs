@@ -108,7 +108,8 @@ impl Image {
 
 /// Returns the tag that keeps the newest result, which is the cache of the classic builder. The user's own tags stay.
 ///
-/// It is the tag that 0.1.3 has used, so no old image stays for ever. Commits, secrets and caches do not change it.
+/// The user's Docker has images under this tag, which another key would leave there for ever. Commits, secrets and caches
+/// do not change it.
 fn cache_tag(spec: &Build, platform: &str, root: &Path) -> String {
     let Build { context, dockerfile, target, args, .. } = spec;
     let key = format!(

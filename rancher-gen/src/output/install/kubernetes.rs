@@ -107,7 +107,7 @@ pub(super) fn render(
     let platform = topology.pool_of(node).platform();
     if !platform.docker_repository.is_some_and(|url| url.ends_with("/debian") || url.ends_with("/ubuntu")) {
         let text: Arc<str> = cx.templates.render("kubernetes/network-manager.conf.j2", &view)?.into();
-        // In 0.1.2, only version 10 of the Red Hat family had the file. Its nodes keep their definition, and so do the others.
+        // Installed definitions include this file only on version 10 of the Red Hat family. Adding it elsewhere would restart the process.
         let written = platform.kernel_modules.map(|_| Arc::clone(&text));
         all.push(File { path: UNMANAGED.to_owned(), text, written });
         let policies =

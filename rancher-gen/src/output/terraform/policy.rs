@@ -89,15 +89,15 @@ fn named(topology: &Topology, scope: Scope, service: &str) -> Vec<String> {
                 .collect()
         }
         (Scope::Unclaimed, "s3") => {
-            // A bucket keeps the name that it got before the topology had environments, or from a version up to 0.1.2.
+            // A bucket keeps the name that it got before the topology had environments, or a name without that of the topology.
             let prefixes = names(topology).flat_map(|name| {
                 [topology.environment.as_deref(), None].map(|own| setup::bucket_prefix(name, own))
             });
             if !setup::is_rendered(topology) {
                 return prefixes.map(|own| own + "logs-*").collect();
             }
-            let released = format!("rancher-gen-{SUFFIX}");
-            prefixes.map(|own| own + "*").chain([format!("{released}/*"), released]).collect()
+            let unnamed = format!("rancher-gen-{SUFFIX}");
+            prefixes.map(|own| own + "*").chain([format!("{unnamed}/*"), unnamed]).collect()
         }
         _ => Vec::new(),
     }

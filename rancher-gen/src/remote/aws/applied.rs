@@ -27,7 +27,7 @@ pub(super) struct Applied {
 /// The output `deployment` of `setup.tf`.
 #[derive(Debug, Deserialize)]
 pub(super) struct Deployment {
-    /// The name of the topology. The Terraform of version 0.1.1 does not state it.
+    /// The name of the topology. An applied state can lack it.
     pub(super) topology: Option<String>,
     environment: Option<String>,
     pub(super) region: String,
@@ -35,7 +35,7 @@ pub(super) struct Deployment {
     pub(super) nodes: Vec<Node>,
     /// The digest of each node's bundle.
     pub(super) digests: BTreeMap<Ipv4Addr, String>,
-    /// The digests of the applied `.tf` files. Without them, as up to 0.1.2, nodes boot only their applied bundles.
+    /// The digests of the applied `.tf` files. If the state lacks them, nodes boot only their applied bundles.
     pub(super) resources: Option<BTreeMap<String, String>>,
     #[serde(default)]
     pub(super) secrets_path: String,

@@ -272,7 +272,7 @@ pub(crate) enum ProblemKind {
     Backup,
     /// The storage does not take the log of a database.
     Archive,
-    /// Backups are gone from the storage.
+    /// Backups are gone from the storage. For the base backups of a database, nodes report `vanished-archive`.
     #[serde(alias = "vanished-archive")]
     Vanished,
     /// A copy of a database runs beside it.
@@ -286,7 +286,7 @@ pub(crate) enum ProblemKind {
     Upkeep,
     /// An automatic update needs a restart.
     Restart,
-    /// An earlier release has installed the node.
+    /// The node was installed without the record of its builds, and without the guard.
     Record,
     #[serde(other)]
     Other,
@@ -356,7 +356,7 @@ pub(crate) enum Usage {
 pub(crate) struct MissingMount {
     pub(crate) folder: String,
     pub(crate) mount_point: String,
-    /// The command that mounts it. A survey of 0.1.4 has none.
+    /// The command that mounts it. A saved survey can lack it.
     #[serde(default)]
     pub(crate) command: Option<String>,
 }

@@ -121,14 +121,13 @@ pub(super) fn describe_setup(input: PlanInput<'_>, cluster: &DatabaseCluster, pl
     }
     // These two follow `archive_mode`, and need no restart.
     changed_settings.retain(|key| !["archive_command", "archive_timeout"].contains(key));
-    // A member of 0.1.5 reports no state, and has derived no setting from the same file.
-    let is_of_earlier_release = |machine: &Machine| {
+    // A member whose installed scripts report no state also lacks the derived settings, even with the same file.
+    let reports_no_state = |machine: &Machine| {
         machine.runs_service(input.topology, name)
             && machine.state.database.is_none()
             && has_our_postgresql(machine)
     };
-    if input.survey.machines.iter().any(is_of_earlier_release)
-        && cluster.derived_settings.contains_key(LIBRARIES)
+    if input.survey.machines.iter().any(reports_no_state) && cluster.derived_settings.contains_key(LIBRARIES)
     {
         changed_settings.insert(LIBRARIES);
     }

@@ -35,7 +35,7 @@ pub(in crate::deploy::plan) fn last_member<'a>(
     {
         return None;
     }
-    // A member of 0.1.5 reports no position.
+    // A member whose installed scripts report no position can still have data.
     let mut with_data = topology[cluster.server].placement.iter().map(|node| survey.of(*node));
     let without_position = with_data.find(|machine| has_our_postgresql(machine) && machine.state.installed);
     writes.latest(false).map(|member| member.machine).or(without_position)
