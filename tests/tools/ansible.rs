@@ -69,11 +69,12 @@ fn a_job_stops_the_playbook_before_any_call() {
 
 #[test]
 fn a_peer_outside_the_limit_answers_with_its_kept_installer() {
-    let installer = r#"echo 'result {"installed":true,"was-healthy":true,"health":[["web",null]]}'"#;
+    let topology = WEB.replace("image:", "container-name: shop, image:");
+    let installer = r#"echo 'result {"installed":true,"was-healthy":true,"health":[["shop",null]]}'"#;
     for (version, answer, expected) in [
         (
             VERSIONS[0],
-            r#"echo 'result {"installed":true,"health":[["web","it ended"]]}'; exit 1"#,
+            r#"echo 'result {"installed":true,"health":[["shop","it ended"]]}'; exit 1"#,
             Some("web is not healthy on n-2: it ended"),
         ),
         (VERSIONS[1], installer, None),
@@ -82,7 +83,7 @@ fn a_peer_outside_the_limit_answers_with_its_kept_installer() {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir_all(folder.path().join("n-2/folder")).unwrap();
         fs::write(folder.path().join("n-2/folder/install.sh"), answer).unwrap();
-        let (succeeded, printed) = play(version, WEB, folder.path(), installer, &["--limit", "n-1"]);
+        let (succeeded, printed) = play(version, &topology, folder.path(), installer, &["--limit", "n-1"]);
         assert_eq!(succeeded, expected.is_none(), "{printed}");
         assert_says(&printed, expected.unwrap_or("Finish the update"));
     }

@@ -31,6 +31,12 @@ fn the_decisions_pass_the_tables_of_rust() {
 }
 
 #[test]
+fn it_learns_the_service_of_a_container_with_its_own_name() {
+    let topology = format!("{SITE}  mail: {{image: 'mail:1', placement: n-1, container-name: post}}\n");
+    assert_says(file(&rendered(&topology).tree, "terraform/setup.tf"), r#"renamed = { "post" = "mail" }, "#);
+}
+
+#[test]
 fn a_service_runs_again_if_its_new_node_is_lost_during_the_copy() {
     let (code, printed) = update(&SITE.replace("placement: n-1", "placement: n-2"), "lost --move db");
     assert_eq!(code, Some(1), "{printed}");

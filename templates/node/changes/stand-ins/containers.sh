@@ -6,7 +6,7 @@
 create_stand_in() { # CONTAINER
     local image host=127.0.0.1:
     find_stand_in_folder "$1"
-    find_image_name "$1"
+    find_image_name "$1" || return
     image=$IMAGE_NAME
     if find_pinned_tag "$1"; then image=$PINNED_TAG; fi
     if find_stand_in_ports "$1"; then host=$NEW_PORT; fi
