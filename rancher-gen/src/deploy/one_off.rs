@@ -135,7 +135,7 @@ impl ComposeFile {
     /// Writes a value in the flow style of YAML, with its aliases expanded.
     fn in_one_line(&self, node: NodeId) -> Result<String, String> {
         match &self.0.nodes[node].kind {
-            kind if kind.is_null() => Ok("null".to_owned()),
+            kind @ Kind::Scalar { .. } if kind.is_null() => Ok("null".to_owned()),
             Kind::Scalar { text, plain: true } => word(text),
             Kind::Scalar { text, plain: false } => quoted(text),
             Kind::Sequence(items) => self.list(items),
