@@ -25,7 +25,7 @@ set -uo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 # From backups/SERVICE/backup.conf, which names at least one folder.
-REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
+REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' IMAGE='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
 SECRET_SUFFIX='' FORMAT='' HAS_ARCHIVE=''
 declare -A SCRIPTS=()
 

@@ -78,6 +78,8 @@ resume_service() {
     local row rows name due code=0
     [ -e "$WORK/paused" ] || return 0
     mapfile -t rows < <(tac "$WORK/paused")
+    # An empty file stands for the service alone.
+    [ "${#rows[@]}" -gt 0 ] || rows=("${CONTAINER:-$UNIT}")
     rm "$WORK/paused"
     for row in ${rows[@]+"${rows[@]}"}; do
         read -r name due <<<"$row"

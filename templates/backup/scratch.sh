@@ -99,8 +99,7 @@ copy_configuration() {
     while IFS=$'\t' read -r mode owner path; do
         chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
     done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
-    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g" || return
-    [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
+    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g"
 }
 
 # shellcheck disable=SC2086
@@ -108,7 +107,7 @@ create_container() (
     name=${SERVICE,,}
     set -- "$WORK/scratch" --no-start $COMPOSE -p "${TWIN}_${name//./-}"
     installed_secrets
-    create_twin "$@"
+    RANCHER_GEN_SCRATCH_IMAGE=${PINNED_IMAGE:-$IMAGE} create_twin "$@"
 )
 
 # On a kernel without memory limits, `docker update` succeeds and does nothing. The container still has `oom_score_adj`.

@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::inflate::decompress_to_vec_zlib;
 
+use rancher_gen::Project;
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::validate;
@@ -72,15 +73,10 @@ fn assert_complete(name: &str, page: &str) {
 #[test]
 fn the_examples_hold_their_answers() {
     for example in EXAMPLES {
-        // tests/it/golden.rs keeps the rendered examples current.
-        let folder =
-            example.edited("templates/", "examples/").edited("/topology.yaml", "").edited(".yaml", "");
-        let (parent, name) = folder.rsplit_once('/').unwrap();
-        assert_complete(
-            name,
-            &std::fs::read_to_string(top().join(parent).join("rendered").join(name).join("docs/index.html"))
-                .unwrap(),
-        );
+        let report = Project::open(top().join(example)).unwrap().validate(None);
+        let rendered =
+            render_report(&report, &Templates::embedded(), &Selection::only(["docs"])).unwrap().unwrap();
+        assert_complete(example, &rendered.tree.get("docs/index.html").unwrap().contents);
     }
 }
 

@@ -7,7 +7,6 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 
 const STATE: &str = "/var/lib/rancher-gen";
@@ -171,7 +170,7 @@ fn add_parts(folder: &Path, parts: &mut Vec<(String, String)>) {
 
 /// Returns the paths of the records that a script names, in the form of the table.
 fn named_records(code: &str) -> BTreeSet<String> {
-    let code = code.edited("$STATE\"/", "$STATE/").replace(&format!("{STATE}/"), "$STATE/");
+    let code = code.replace("$STATE\"/", "$STATE/").replace(&format!("{STATE}/"), "$STATE/");
     let mut paths = BTreeSet::new();
     for (start, prefix) in [
         ("$STATE/", ""),

@@ -42,8 +42,7 @@ fn only(text: &str, outputs: &[&'static str]) -> Rendered {
 
 fn topologies() -> Vec<String> {
     let example = |name: &str| fs::read_to_string(top().join("examples").join(name)).unwrap();
-    let kubernetes =
-        format!("edition: 2027\n{}", example("rancher-rke2/topology.yaml").edited("\nedition: 2027", ""));
+    let kubernetes = format!("edition: 2027\n{}", example("rancher-rke2/topology.yaml"));
     vec![
         format!("{HEAD}{EVERYTHING}"),
         HARDENED.to_owned(),

@@ -3,7 +3,6 @@
 use std::fs;
 
 use crate::support::cli::rancher_gen;
-use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::rendered;
 use crate::support::fixtures::containers::{TWO_PROJECTS, with};
@@ -35,7 +34,7 @@ fn two_projects_share_a_node_and_each_finds_its_own_db() {
 
     // Each client tries all addresses of all servers at once.
     let all = ["shop", "shop-db", "wiki", "wiki-db", "proxy", "alone"];
-    let container = |service: &str| service.edited("shop-db", "shop_db");
+    let container = |service: &str| service.replace("shop-db", "shop_db");
     let list = "docker inspect -f '{{$n := .Name}}{{range .NetworkSettings.Networks}}{{if .IPAddress}}{{$n}} {{println .IPAddress}}{{end}}{{end}}' $(docker ps -q)";
     for client in all {
         let connect = "while read -r name to; do { /busybox nc -w 1 \"$to\" 80 -e /busybox true && echo \"$name\"; } & done; wait";

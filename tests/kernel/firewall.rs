@@ -176,7 +176,7 @@ fn a_purpose_with_special_characters_round_trips() {
         let rules = file(&tree.tree, &format!("nodes/node-1/iptables/rules.{family}"));
         feed(namespace.command(program).arg("--test"), rules);
         feed(namespace.command(program).arg("--noflush"), rules);
-        let saved = run(namespace.command(&program.edited("restore", "save")).args(["-t", "mangle"]));
+        let saved = run(namespace.command(&program.replace("restore", "save")).args(["-t", "mangle"]));
         let found = comments(&saved);
         let own: Vec<&String> = found.iter().filter(|comment| purposes.contains(comment)).collect();
         assert_eq!(own, purposes.iter().collect::<Vec<_>>(), "{program}\n{saved}");

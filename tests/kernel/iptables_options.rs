@@ -6,7 +6,6 @@ use rancher_gen::read::iptables;
 use rancher_topology::netfilter::{Change, Condition, Hook, HostFacts};
 use rancher_topology::packet::Family;
 
-use crate::support::edit::Edit as _;
 use crate::support::fixtures::iptables_options::{As, conditions, made, on_input};
 use crate::support::netns::{BACK_ENDS, BackEnd, Namespace};
 use crate::support::tools::{feed, program, run};
@@ -346,7 +345,7 @@ fn every_option_is_read_as_the_programs_print_it() {
                         continue;
                     }
                     if place == SOURCE && rule.ends_with("-j DROP") {
-                        rule = rule.edited("-j DROP", "-j ACCEPT");
+                        rule = rule.replace("-j DROP", "-j ACCEPT");
                     }
                     if rule.contains("SYNPROXY") {
                         place = FILTER;
@@ -526,7 +525,7 @@ fn a_port_is_the_same_by_name_and_number() {
     assert_eq!(printed.len(), written.len());
     for ((rule, own), printed) in written.iter().zip(of(&text)).zip(printed) {
         // Unknown conditions keep their original spelling.
-        let same = |conditions: &[Condition]| format!("{conditions:?}").edited("https", "443");
+        let same = |conditions: &[Condition]| format!("{conditions:?}").replace("https", "443");
         assert_eq!(same(&own), same(&printed), "{rule}");
     }
     let unknown = on_input("-p tcp -m tcp --dport no-such-service");

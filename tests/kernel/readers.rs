@@ -267,8 +267,8 @@ fn a_rule_set_is_the_same_however_it_is_printed() {
         }
         // The other back end's rules apply too.
         let other = match back_end {
-            BackEnd::Nft => saved.edited(" (nf_tables)", ""),
-            BackEnd::Legacy => saved.edited(" on ", " (nf_tables) on "),
+            BackEnd::Nft => saved.replace(" (nf_tables)", ""),
+            BackEnd::Legacy => saved.replace(" on ", " (nf_tables) on "),
         };
         let read = iptables::read(&(other + &saved), None).unwrap();
         assert_eq!(read.notes.len(), 4, "{:?}", read.notes);

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::System;
-use crate::support::edit::Edit as _;
 use crate::support::registry::{CONFIGURE, PASSWORD, push};
 use crate::support::tools::{installed, run};
 
@@ -115,8 +114,8 @@ fn the_newest_docker_deploys_a_rebuilt_tag_and_rolls_back() {
     let cluster = &node.0.cluster;
     cluster.use_newest_client("n-1");
     let head = PAIR.split_once("services:").unwrap().0.replace("count: 2", "count: 1");
-    let topology =
-        head.edited("debian-12", "debian-13").edited("20.10.24", "29") + SERVICES.split_once('\n').unwrap().1;
+    let topology = head.replace("debian-12", "debian-13").replace("20.10.24", "29")
+        + SERVICES.split_once('\n').unwrap().1;
     node.copy(SERVICES);
     for version in [1, 2] {
         node.build(version);

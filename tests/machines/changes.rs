@@ -6,7 +6,6 @@ use serde_json::Value;
 
 use crate::shop::{MACHINES, PASSWORD, PROXY, Shop};
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, run};
 use crate::support::visitor::get;
 
@@ -57,7 +56,7 @@ fn services_and_nodes_change() {
 fn comes_up_from_nothing(shop: &Shop) {
     let path = shop.cluster.desk().join("ssh_config");
     let config = fs::read_to_string(&path).unwrap();
-    fs::write(&path, config.edited("StrictHostKeyChecking no", "")).unwrap();
+    fs::write(&path, config.replace("StrictHostKeyChecking no", "")).unwrap();
     shop.fails("", "Log in once with `ssh 10.50.1.11`, and check its key");
     fs::write(&path, config).unwrap();
 
@@ -102,7 +101,7 @@ fn takes_a_new_image(shop: &mut Shop) {
     let file = fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();
     assert_eq!(
         file,
-        shop.topology.edited("  app:\n    image: lab/servers:1", "  app:\n    image: lab/servers:2")
+        shop.topology.replace("  app:\n    image: lab/servers:1", "  app:\n    image: lab/servers:2")
     );
     assert_eq!(shop.cluster.run("n-3", "docker inspect -f '{{.Config.Image}}' app"), "lab/servers:2");
     assert_eq!(shop.started("n-2", "cache"), before);

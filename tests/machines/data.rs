@@ -34,7 +34,7 @@ fn data_is_found_whatever_happened_before() {
     // Nodes with new names keep their data.
     pair.cluster.ansible = "newest";
     let cluster = &pair.cluster;
-    let renamed = |topology: &str| topology.edited("{n: ", "{m: ").edited(": n-", ": m-");
+    let renamed = |topology: &str| topology.replace("{n: ", "{m: ").replace(": n-", ": m-");
     cluster.update(&pair.render(&renamed(&moved)), &[]);
     assert_eq!(cluster.run("n-2", "docker exec db cat /data/file"), "kept");
 

@@ -28,8 +28,8 @@ fn the_first_example_forms_its_cluster() {
         .edited("docker-1.10.3", "docker-20.10.24")
         .edited("203.0.113.0/24", "172.22.9.0/24")
         // The machines lack some capabilities, so Docker starts no privileged container there.
-        .edited("privileged: true", "privileged: false")
-        .edited("provider: aws", "provider: plain");
+        .replace("privileged: true", "privileged: false")
+        .replace("provider: aws", "provider: plain");
     std::fs::write(cluster.desk().join("secrets.env"), "CATTLE_DB_CATTLE_PASSWORD=a-long-password").unwrap();
     cluster.deploy(&document, "--mode static --secrets secrets.env");
 

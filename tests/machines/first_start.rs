@@ -80,7 +80,7 @@ load-balancers:
   front: {kind: haproxy, placement: n-1, targets: n-1, listeners: [{listen: 80/tcp, forward: 8002/tcp}, {listen: 81/tcp, forward: 8002/tcp}]}
 ",
     )
-    .edited("count: 2", "count: 1");
+    .replace("count: 2", "count: 1");
 
     // The package's own HAProxy has port 81, and the deployment replaces it.
     run(

@@ -126,7 +126,7 @@ fn neither_a_name_nor_an_address_stands_for_a_cluster_or_its_data() {
     cluster.run("n-1", "ip address add 10.50.1.21/24 dev eth0");
     cluster.run("n-2", "ip address flush dev eth0 && ip address add 10.50.1.22/24 dev eth0");
     cluster.operator.ip("route add unreachable 10.50.1.12");
-    let topology = topology.edited("10.50.1.11", "10.50.1.21").edited("name: pair", "name: shop");
+    let topology = topology.replace("10.50.1.11", "10.50.1.21").replace("name: pair", "name: shop");
     let printed = cluster.deploy(&topology, "");
     assert_says(&printed, "n-2: it is the machine that had the address 10.50.1.12, and keeps its data");
     assert!(!printed.contains("n-1@") && !printed.contains("n-2@"), "{printed}");

@@ -206,7 +206,7 @@ fn rented_servers_form_a_cluster_over_the_mesh_under_a_dns_name() {
     assert_says(&kubeconfig, "https://k8s.example.com:6443");
     // The lab has no DNS, so kubectl gets one of the name's addresses.
     let server = "https://203.0.113.12:6443\n    tls-server-name: k8s.example.com";
-    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.edited("https://k8s.example.com:6443", server))
+    fs::write(lab.0.desk().join("kubeconfig"), kubeconfig.replace("https://k8s.example.com:6443", server))
         .unwrap();
     assert!(!reaches(&lab.0.stranger, "203.0.113.12/6443"));
 

@@ -5,7 +5,6 @@ use std::process::Stdio;
 
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 fn with(services: &str) -> String {
@@ -16,7 +15,7 @@ fn with(services: &str) -> String {
 fn a_service_is_not_healthy_between_its_crashes_and_a_hanging_job_is_named() {
     let cluster = Pair::new(1).cluster;
     let services = "  app: {placement: n-1, image: 'lab/idle:1'}\n  agent: {placement: n-1, run: [/usr/bin/sleep, infinity]}\n";
-    let topology = with(services).edited("count: 2", "count: 1");
+    let topology = with(services).replace("count: 2", "count: 1");
     cluster.deploy(&topology, "");
     let crash = "kill -9 $(docker inspect -f '{{.State.Pid}}' app) $(systemctl show -p MainPID --value rancher-gen-run@agent)";
     let status = || String::from_utf8(cluster.rancher_gen("status").output().unwrap().stdout).unwrap();

@@ -6,7 +6,6 @@ use std::process::Command;
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
-use crate::support::edit::Edit as _;
 use crate::support::fixtures::released::assert_keeps_keys;
 use crate::support::tools::{released_program, run};
 
@@ -39,7 +38,7 @@ fn a_node_of_0_1_1_keeps_its_data_its_processes_and_its_record() {
                      pgrep -x dockerd && pgrep -fx '/usr/bin/sleep infinity'";
     let before = on_node(processes);
 
-    let alone = topology.edited("count: 2", "count: 1").edited("placement: n-2", "placement: n-1");
+    let alone = topology.replace("count: 2", "count: 1").replace("placement: n-2", "placement: n-1");
     pair.cluster.refused(&pair.render(&alone), &options, "far moves from n-2 to n-1");
 
     pair.cluster.deploy_fails(&alone, "", "far has data in /srv/far on n-2");

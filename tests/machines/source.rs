@@ -125,7 +125,7 @@ fn one_source_is_released_without_the_other() {
     let start_of_blog = || cluster.run("n-1", "docker inspect -f '{{.State.StartedAt}}' blog");
     let first_start = start_of_blog();
     cluster.write_source("version", "2");
-    let without_source = file.edited("n, build: {context: app", "n, build: {context: absent");
+    let without_source = file.replace("n, build: {context: app", "n, build: {context: absent");
     assert_says(&cluster.deploy(&without_source, "--only-build web"), "keeps the current image of blog");
     assert_runs(&cluster, "2");
     assert_eq!(start_of_blog(), first_start);
@@ -183,14 +183,14 @@ backups: {to: /var/backups}";
     assert_runs(&cluster, "1");
     assert_eq!(cluster.run("n-1", "cat /srv/runs/log"), "11");
     assert_says(&cluster.ends_with(0, "history"), "restore of store done");
-    cluster.write(&file.edited("lab/idle", "lab/volume"));
+    cluster.write(&file.replace("lab/idle", "lab/volume"));
     assert_says(&cluster.ends_with(1, "restore store --yes"), "--accept other-image");
 }
 
 #[test]
 fn an_image_with_a_host_travels_through_its_registry() {
     let (Pair { mut cluster, .. }, file) = lab(System::Debian12, System::Debian12, 1);
-    let file = file.edited("{build:", "{image: '10.50.1.71:5000/app', build:");
+    let file = file.replace("{build:", "{image: '10.50.1.71:5000/app', build:");
     for machine in [BUILDER, "n-1"] {
         cluster.trust_registry(machine, "10.50.1.71:5000");
     }
@@ -244,7 +244,7 @@ fn the_newest_docker_gets_the_images_of_an_old_one() {
 #[test]
 fn a_server_without_docker_gets_it_before_its_image() {
     let (Pair { cluster, .. }, file) = lab(System::Debian12, System::Debian13, 1);
-    release(&cluster, &file.edited("debian-12", "debian-13").edited("20.10.24", "26.1"), "1");
+    release(&cluster, &file.replace("debian-12", "debian-13").replace("20.10.24", "26.1"), "1");
 }
 
 const TOKEN: &str = "k3Jx9-made-up-qLm2v";
@@ -269,7 +269,7 @@ fn lab_with_secret(builder: System, keys: &str) -> (Cluster, String) {
     cluster.write_source("version", "1");
     fs::write(cluster.desk().join("secrets.env"), format!("NPM_TOKEN={TOKEN}\n")).unwrap();
     let keys = format!("secrets: [{{source: NPM_TOKEN, target: npm}}], {keys}");
-    (cluster, file.edited("args: [WORD=v]", &keys))
+    (cluster, file.replace("args: [WORD=v]", &keys))
 }
 
 #[test]

@@ -7,7 +7,6 @@ use serde_json::Value;
 use crate::released::{released_command, run_released};
 use crate::support::cli::assert_says;
 use crate::support::cluster::System;
-use crate::support::edit::Edit as _;
 use crate::support::site::Site;
 use crate::support::tools::{feed, run};
 use crate::support::wait::eventually;
@@ -276,7 +275,7 @@ fn long_running_sites_of_0_1_4_get_their_second_port_without_a_failed_request() 
     let other =
         "  other: {image: 'lab/web:1', domain: other.test, https: false, listen: 80, health: /}\n  web:";
     let keys = "    environment: {KEY: '${{ secret KEY url }}'}\n    secrets: [KEY]\n";
-    let file = |version: &str| site.file(version).edited("  web:", other) + keys + ON_FIRST_NODE;
+    let file = |version: &str| site.file(version).replace("  web:", other) + keys + ON_FIRST_NODE;
     fs::write(site.cluster.desk().join("secrets.env"), "KEY='a \"long\" & secret/key'\n").unwrap();
     site.cluster.write(&file("1"));
     run_released(&site.cluster, "0.1.4", "deploy --yes --secrets secrets.env");

@@ -70,17 +70,17 @@ fn secrets_rotate_and_volumes_move_and_stay() {
     let moved = TOPOLOGY.edited("db: {placement: n-1", "db: {placement: n-2");
     pair.cluster.deploy_fails(&moved, "", "db has data in the volume store on n-1");
     on_first(&pair, "docker tag 127.0.0.1:5000/app:1 127.0.0.1:5000/app:2");
-    let moved = moved.edited("app:1", "app:2");
+    let moved = moved.replace("app:1", "app:2");
     assert!(!pair.cluster.deploy(&moved, "--move db").contains("removed"));
     let timer =
         on_first(&pair, "journalctl -b -o cat -u rancher-gen-job@nightly.timer | cut -d' ' -f1 | xargs");
     assert!(timer.ends_with("Stopped Started"), "{timer}");
     assert_says(&pair.cluster.ends_with(1, "rollback --yes"), "A rollback moves no data");
     for value in ["5m", "6m", "7m", "8m"] {
-        assert!(!pair.cluster.deploy(&moved.edited("3m", value), "").contains("removed"));
+        assert!(!pair.cluster.deploy(&moved.replace("3m", value), "").contains("removed"));
     }
     assert_says(
-        &pair.cluster.deploy(&moved.edited("3m", "4m"), ""),
+        &pair.cluster.deploy(&moved.replace("3m", "4m"), ""),
         "removed old images: 127.0.0.1:5000/app:1 done",
     );
     assert_eq!(pair.cluster.run("n-2", "docker exec db cat /data/file"), "kept");

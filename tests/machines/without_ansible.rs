@@ -65,7 +65,7 @@ fn the_commands_in_the_docs_install_and_update_a_cluster() {
     };
     let names = "docker ps --format '{{.Names}}' | sort | xargs";
 
-    let update = commands("nodes=").edited("n-1 n-2 n-3", "n-1 n-2");
+    let update = commands("nodes=").replace("n-1 n-2 n-3", "n-1 n-2");
     onto(&rendered(TOPOLOGY).tree, &folder.path().join("rendered"));
     run(&update);
     assert_eq!(cluster.run("n-1", names), "db web");

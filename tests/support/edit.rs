@@ -22,10 +22,6 @@ impl Edit for str {
 
 #[track_caller]
 fn with_match<'t>(text: &'t str, old: &str) -> &'t str {
-    if !text.contains(old) {
-        use std::io::Write as _;
-        let mut f = std::fs::OpenOptions::new().append(true).create(true).open("/var/tmp/misses").unwrap();
-        f.write_all(format!("{} {old:?}\n", std::panic::Location::caller()).as_bytes()).unwrap();
-    } // TEMP
+    assert!(text.contains(old), "{old:?} is not in:\n{text}");
     text
 }

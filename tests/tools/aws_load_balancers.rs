@@ -4,7 +4,6 @@ use std::path::Path;
 
 use rancher_topology::change::resources::{Effect, ResourceChanges};
 
-use crate::support::edit::Edit as _;
 use crate::support::examples::{onto, rendered, top, topology, without_docs};
 use crate::support::fixtures::aws_load_balancers::{SITE, edited, says};
 use crate::support::terraform::{Folder, lift_guards};
@@ -82,7 +81,7 @@ fn a_change_of_kind_is_announced_and_guarded() {
     let classic = format!(
         "{start}load-balancers:\n  front: {{targets: web, listeners: {{listen: 80/http, forward: 80/http}}}}\n"
     );
-    let application = classic.edited("{targets", "{kind: application, targets");
+    let application = classic.replace("{targets", "{kind: application, targets");
     assert_eq!(
         ResourceChanges::between(&topology(&classic), &topology(&application)).changes[0].effect,
         Effect::Replaced
@@ -96,11 +95,11 @@ fn a_change_of_kind_is_announced_and_guarded() {
     assert_eq!(of_kind(&folder.changes(), "delete"), ["aws_elb.front[0]"]);
 
     run(&mut folder.terraform(&[], "apply next.plan"));
-    let back = classic.edited("front: {", "edge: {kind: classic, renamed-from: front, ");
+    let back = classic.replace("front: {", "edge: {kind: classic, renamed-from: front, ");
     folder.put(&rendered(&back).tree);
     let refused = folder.terraform(&[], "fmt -check && plan").output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("aws_lb.edge"), "{refused:?}");
-    lift_guards(folder.path(), &topology(&back.edited("classic", "application")));
+    lift_guards(folder.path(), &topology(&back.replace("classic", "application")));
     run(&mut folder.terraform(&[], "plan"));
     says(
         "diff site.yaml new",

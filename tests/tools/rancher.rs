@@ -23,7 +23,8 @@ fn exported(tree: &Tree, node: &str) -> BTreeMap<String, String> {
         fs::write(folder.path().join(name), text.replace(ETC, etc)).unwrap();
     }
     let secrets = file(tree, &format!("nodes/{node}/rancher/secrets.conf.example"));
-    fs::write(folder.path().join("secrets.conf"), secrets.edited("PASSWORD=\n", "PASSWORD=0a:0b\n")).unwrap();
+    fs::write(folder.path().join("secrets.conf"), secrets.replace("PASSWORD=\n", "PASSWORD=0a:0b\n"))
+        .unwrap();
     let script = ". \"$0/agent.conf\" && . \"$0/server.conf\" && exec env -0";
     let mut command = Command::new("sh");
     let output = run(command.env_clear().env("PATH", "/usr/bin:/bin").args(["-euc", script, etc]));

@@ -213,8 +213,8 @@ fn assert_keeps_definitions(release: &Release) {
         assert_eq!(now.code, Some(0), "{}", now.err);
         let after = definitions(&folder.path().join("now"));
         for (path, before) in definitions(&folder.path().join("released")) {
-            // This file starts only a temporary container, which ends with its installation.
-            if path.contains("/stand-ins/") {
+            // These files start only temporary containers.
+            if path.contains("/stand-ins/") || path.contains("/backups/") {
                 continue;
             }
             // The variables for the ports came with 0.1.5.

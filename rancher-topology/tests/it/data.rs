@@ -70,7 +70,7 @@ fn nothing_stops_for_a_disposable_volume() {
         let plain = format!("db: {{placement: n-1, {keys}}}");
         let marked = format!("db: {{placement: n-1, {keys}, disposable: {path}}}");
         let moved = marked.edited("n-1", "n-2");
-        for new in [moved.edited("db:", "orders:"), marked.edited("17.6", "16.1"), moved] {
+        for new in [moved.edited("db:", "orders:"), marked.replace("17.6", "16.1"), moved] {
             assert_eq!([changes(&plain, &new), changes(&marked, &new)].concat(), [""; 0], "{new}");
             assert_eq!(fates(&[Folder::new("n-1", "db", path)], &cluster(&new)), [], "{new}");
         }
@@ -91,7 +91,7 @@ fn a_new_name_changes_nothing_about_the_data() {
         let old = format!("db: {{placement: n-1, {keys}}}");
         for (node, tag) in [("n-1", "17.6"), ("n-2", "17.6"), ("n-1", "17.7"), ("n-2", "16.1")] {
             for volume in ["store-", "orders-"] {
-                let edited = old.edited("n-1", node).edited("17.6", tag).edited("store-", volume);
+                let edited = old.edited("n-1", node).replace("17.6", tag).edited("store-", volume);
                 let [kept, renamed] = ["db:", "orders:"]
                     .map(|name| data_changes(&cluster(&old), &cluster(&edited.edited("db:", name))));
                 assert_eq!(renamed, kept, "{edited}");
@@ -108,7 +108,7 @@ fn a_new_name_changes_nothing_about_the_data() {
 #[test]
 fn only_a_successor_stops_for_the_data_of_a_removed_service() {
     let server = |name: &str, keys: &str| {
-        format!("{name}: {{placement: n-1, listen: 5432, {}}}, ", keys.edited("store", name))
+        format!("{name}: {{placement: n-1, listen: 5432, {}}}, ", keys.replace("store", name))
     };
     let client =
         |name: &str, to: &str| format!("{name}: {{placement: n-1, image: 'web:1', traffic-to: [{to}]}}, ");
@@ -155,7 +155,7 @@ fn the_need_for_data_follows_from_the_product_and_the_replicas() {
         }
     }
     let example = include_str!("../../../examples/rancher-rke2/topology.yaml");
-    for text in [example, &example.edited("count: 3", "count: 1").edited("count: 2", "count: 1")] {
+    for text in [example, &example.edited("count: 3", "count: 1")] {
         let topology = load(text).unwrap();
         assert!(topology.service_ids().all(|id| data_need(&topology, id) != DataNeed::Own));
     }

@@ -53,7 +53,7 @@ services:
 
 fn with(base: &str, pool: &str, client: &str) -> String {
     let comma = |text: &str| if text.is_empty() { String::new() } else { format!(", {text}") };
-    base.edited(", POOL", &comma(pool)).edited(", CLIENT", &comma(client))
+    base.replace(", POOL", &comma(pool)).edited(", CLIENT", &comma(client))
 }
 
 /// Puts the pool `back` into a group that the caller appends. Its rules need not cover `senders`, which is left out.

@@ -92,7 +92,7 @@ fn the_ports_follow_the_plug_in_and_the_datastore() {
         let topology = loaded(text, edit);
         let server = &topology[topology.kubernetes.as_ref().unwrap().server_service];
         let ports: BTreeSet<String> =
-            server.listen.iter().map(|own| own.to_string().edited("/tcp", "")).collect();
+            server.listen.iter().map(|own| own.to_string().replace("/tcp", "")).collect();
         assert_eq!(ports, expected.split(' ').map(str::to_owned).collect(), "{edit}");
         assert_eq!(server.needed(), if text == K3S { 1 } else { 2 });
     }

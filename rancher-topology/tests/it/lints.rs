@@ -92,7 +92,7 @@ fn lint_exists(id: &str) -> bool {
 /// Returns each error id that reading and resolving raise, with its source file.
 fn raised() -> Vec<(String, String)> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut folders = vec![source.join("document"), source.join("topology")];
+    let mut folders = vec![source.join("document"), source.join("topology"), source.join("resolve")];
     let mut raised = Vec::new();
     while let Some(folder) = folders.pop() {
         for path in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {

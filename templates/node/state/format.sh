@@ -9,7 +9,7 @@ PREVIEW_FOLDER=''
 
 # It comes before the first reader, and after the lock of the installer.
 migrate_records() {
-    local format
+    local format IS_POSTPONED=''
     read_file "$ROOT$FORMAT_RECORD"
     format=${FILE_TEXT:-0}
     [[ $format =~ ^(0|[1-9][0-9]{0,8})$ ]] || die "$FORMAT_RECORD is damaged, and nothing was changed. Remove it, then run this again"
@@ -20,8 +20,8 @@ migrate_records() {
     while [ "$format" -lt "${#MIGRATIONS[@]}" ]; do
         format=$((format + 1))
         "${MIGRATIONS[format]}"
-        # An empty machine stays empty.
-        if has_list; then write_file "$FORMAT_RECORD" "$format"; fi
+        # An empty machine stays empty. A full disk must not stop the command that frees it, and the next run repeats the migration.
+        if has_list && [ -z "$IS_POSTPONED" ]; then change replace_file 022 "$FORMAT_RECORD" "$format" 2>/dev/null || true; fi
     done
 }
 

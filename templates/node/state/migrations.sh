@@ -3,6 +3,7 @@
 #
 # A migration writes through `convert_record`, and leaves a record alone that has its format already. So it can be repeated.
 # It needs neither Docker nor systemd, and has to expect a folder with nothing but install.sh and node.conf.
+# If it needs more, it sets IS_POSTPONED, and the next run tries again.
 
 MIGRATIONS=(
     [1]=drop_invalid_addresses
@@ -28,6 +29,7 @@ renew_kept_installer() {
 add_kept_ports() {
     local lines
     if [ ! -e "$KEPT_FOLDER" ] || [ -e "$KEPT_PORTS" ]; then return; fi
+    if [ ! -e "$HERE/ports.list" ]; then IS_POSTPONED=yes && return; fi
     if lines=$(grep -s ' unknown$' "$HERE/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
 }
 

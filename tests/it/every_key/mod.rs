@@ -17,7 +17,6 @@ use rancher_topology::topology::Sources;
 use rancher_topology::validate::validate_with;
 use serde_json::{Value, json};
 
-use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 
 static TEMPLATES: LazyLock<Templates> = LazyLock::new(Templates::embedded);
@@ -232,7 +231,7 @@ impl Walk {
         if let [section @ ("services" | "nodes"), item, rest @ ..] = &path[..] {
             let shared = std::mem::replace(&mut file[section][item], "ALIAS".into());
             file["environments"] = json!({ "staging": { "x-shared": nested(rest) } });
-            let others = file.to_string().edited("\"ALIAS\"", "{<<: *shared}");
+            let others = file.to_string().replace("\"ALIAS\"", "{<<: *shared}");
             forms.push(("a shared block", format!("{{x-shared: &shared {shared}, {}", &others[1..])));
         }
         let as_data = |document: Option<_>| {

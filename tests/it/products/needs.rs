@@ -496,7 +496,7 @@ fn long_sessions_outlast_the_load_balancer() {
         (&named, "scheme: internal".to_owned(), 1, "`idle-timeout: 3600s`"),
         ("image: 'nginx:1.29.1', publish: ['15432:5432']", HAPROXY.to_owned(), 1, ""),
     ] {
-        let keys = keys.edited("'], product", "', '5432:5432'], product");
+        let keys = keys.replace("'], product", "', '5432:5432'], product");
         let text = balanced(&keys, &format!("{balancer}, {listeners}"));
         assert_eq!(topology(&text).load_balancers[0].idle_timeout.milliseconds, minutes * 60_000, "{text}");
         says(&text, "product-idle-timeout", expected);

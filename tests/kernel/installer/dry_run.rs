@@ -3,7 +3,6 @@
 use std::fs;
 
 use super::shop;
-use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::machine::{Machine, rendered, snapshot};
 
@@ -50,7 +49,7 @@ fn no_action_changes_anything_in_a_dry_run() {
     let changed = format!(
         "{}, once: {{image: 'db:2', placement: mgmt-host-1, job: true}},
         site: {{image: 'db:2', placement: mgmt-host-1, listen: 80, health: /, update: start-first}}",
-        services.edited(":1", ":2")
+        services.replace(":1", ":2")
     );
     let node = rendered(&shop(&changed), &[], None, &machine.out());
     for (path, text) in [

@@ -2,7 +2,6 @@
 //!
 //! Source: docker/docs, `content/manuals/engine/swarm/swarm-tutorial/_index.md`, "Open protocols and ports between the hosts".
 
-use crate::support::edit::Edit as _;
 use crate::support::examples::{onto, rendered};
 use crate::support::fixtures::products::{finding, printed, swarm};
 use crate::support::netns::{Namespace, answered};
@@ -88,7 +87,7 @@ fn encryption_adds_esp_between_all_members() {
 fn tighten_and_the_lints_arrive_at_the_same_ports() {
     let groups = "security-groups: {gn: {inbound: RULE}, gm: {inbound: RULE}}\n";
     let text =
-        swarm("encryption").edited("  n: {", "  n: {groups: gn, ").edited("  m: {", "  m: {groups: gm, ")
+        swarm("encryption").replace("  n: {", "  n: {groups: gn, ").replace("  m: {", "  m: {groups: gm, ")
             + groups;
     assert_eq!(finding(&text.replace("RULE", "[]"), "2377").id, "flow-not-admitted");
     let wide = text.replace("RULE", "[{port: any, from: 10.0.0.0/16}]");

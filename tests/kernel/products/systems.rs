@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use crate::support::edit::Edit as _;
 use crate::support::examples::{HARDENED, top};
 use crate::support::fixtures::haproxy::CLUSTER;
 use crate::support::fixtures::products::on;
@@ -18,7 +17,7 @@ fn enterprise_linux_10_gets_the_modules_of_the_running_kernel_first() {
     let bin = machine.path("bin");
     let node = |os: &str| {
         let out = machine.path(os);
-        machine::rendered(&on(os).edited("docker-29", "none"), &[], None, &out);
+        machine::rendered(&on(os).replace("docker-29", "none"), &[], None, &out);
         out.join("nodes/n-1")
     };
     let (nine, ten) = (node("rocky-9"), node("rocky-10"));

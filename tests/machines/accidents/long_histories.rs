@@ -10,7 +10,6 @@ use super::tell;
 use crate::recovery::shop::Shop;
 use crate::series::Series;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 
 const DATABASE_NODES: [&str; 2] = ["d1", "d2"];
 const DRILL: &str = "drill";
@@ -85,7 +84,7 @@ impl History {
         let Shop { cluster, .. } = &self.shop;
         if !self.has_drill {
             self.shop.build_database(DRILL);
-            cluster.write(&self.shop.topology(&[DRILL], DRILL).edited("placement: app", "placement: drill"));
+            cluster.write(&self.shop.topology(&[DRILL], DRILL).replace("placement: app", "placement: drill"));
             cluster.ends_with(0, "restore db --yes --secrets secrets.env");
             self.has_drill = true;
         }

@@ -126,7 +126,7 @@ fn mariadb_gets_its_rows_procedures_and_accounts_back() {
     assert_eq!(ask(&cluster, "mysql -N -uapp -pown", "select a from odd.checked"), "0");
 
     let dump = cluster.run("node", "docker exec db mysqldump '-pa $b #c' --databases 'my shop' --hex-blob");
-    fs::write(cluster.desk().join("old.sql"), dump.edited("my shop", "imported") + "\n").unwrap();
+    fs::write(cluster.desk().join("old.sql"), dump.replace("my shop", "imported") + "\n").unwrap();
     cluster.ends_with(0, "restore db --yes --from-file old.sql");
     assert_eq!(ask(&cluster, "mysql -N '-pa $b #c'", "select count(*) from imported.t"), "2");
 }

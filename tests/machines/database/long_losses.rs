@@ -7,7 +7,6 @@ use super::servers::{SFTP, Servers};
 use super::shop::SECRETS;
 use super::{await_roles, leads};
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 /// Returns the leader, the synchronous replica and the third member, which all have order 1.
@@ -33,7 +32,7 @@ fn an_accepted_loss_erases_the_later_writes_of_no_member() {
     cluster.run(third, "systemctl start patroni");
     let command = format!("promote db {third} --accept lost-writes");
     eventually("the advice", || {
-        cluster.ends_with(1, "status").edited(" topology.yaml", "").contains(&command)
+        cluster.ends_with(1, "status").replace(" topology.yaml", "").contains(&command)
     });
     assert_says(&cluster.ends_with(1, "promote db --yes"), "--accept lost-writes");
     assert!(!leads(&servers.cluster, third));

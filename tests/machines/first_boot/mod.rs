@@ -272,7 +272,7 @@ fn comes_up_without_a_login(site: &mut Site) {
     site.boot("n-2");
     // The node names the command that creates the missing secret, and goes on when the secret is there.
     let advice = site.logged("n-1", "aws ssm put-parameter");
-    run(site.as_operator(&advice.edited("file://FILE", "\"$VALUE\"")).env("VALUE", PASSWORD));
+    run(site.as_operator(&advice.replace("file://FILE", "\"$VALUE\"")).env("VALUE", PASSWORD));
     site.logged("n-1", "n-1: done");
     site.logged("n-2", "n-2: done");
     assert_eq!(site.answer().as_deref(), Some("hello"));
@@ -361,7 +361,7 @@ fn a_job_runs_and_restarts_nothing(site: &mut Site) {
     let printed = site.expect("rancher-gen deploy site.yaml --yes", 1, "aws ssm put-parameter");
     let advice = &printed[printed.find("aws ssm put-parameter").unwrap()..];
     run(&mut site
-        .as_operator(&advice[..advice.find("file://FILE").unwrap()].edited("--value", "--value key")));
+        .as_operator(&advice[..advice.find("file://FILE").unwrap()].replace("--value", "--value key")));
     site.expect("rancher-gen deploy site.yaml --yes", 0, "runs the job migrate");
     site.expect("rancher-gen run site.yaml migrate", 0, "migrate has succeeded");
     assert_eq!(site.cluster.run("n-2", "xargs </srv/runs"), "ran ran");

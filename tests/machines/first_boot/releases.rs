@@ -6,7 +6,6 @@ use std::os::unix::fs::symlink;
 use super::{Site, comes_up_without_a_login};
 use crate::support::builder::BUILDER;
 use crate::support::cluster::{Cluster, System};
-use crate::support::edit::Edit as _;
 use crate::support::terraform_state::resources;
 use crate::support::tools::{feed, installed, run};
 
@@ -37,7 +36,7 @@ const WELCOME: (&str, &str) = ("text: hello", "text: welcome");
 #[test]
 fn a_release_needs_no_terraform_and_new_nodes_boot_it() {
     let text =
-        include_str!("../../data/first_boot/site.yaml").edited("placement: [n-1, n-2]", "placement: n");
+        include_str!("../../data/first_boot/site.yaml").replace("placement: [n-1, n-2]", "placement: n");
     let mut site = Site::new(&text);
     comes_up_without_a_login(&mut site);
     the_policy_of_0_1_2_serves_only_for_applied_files(&site);
@@ -82,7 +81,7 @@ fn start_registry(cluster: &Cluster, stored: &str, version: u8) {
 fn a_replaced_node_boots_the_deployed_build_of_a_tag_that_has_moved() {
     let head = include_str!("../../data/first_boot/site.yaml").split_once("load-balancers:").unwrap().0;
     let app = "services: {app: {image: '127.0.0.1:5000/app:1', placement: n, command: /busybox sleep 3600, stop-signal: KILL}}";
-    let mut site = Site::new(&(head.edited("count: 2", "count: 1") + app));
+    let mut site = Site::new(&(head.replace("count: 2", "count: 1") + app));
     site.boot_with("n-1", |cluster| start_registry(cluster, "", 1));
     site.logged("n-1", "Deactivated successfully");
     site.release(("", ""), "", 0, "nothing to do");
@@ -101,7 +100,7 @@ fn a_new_cluster_waits_for_its_first_build_and_a_new_machine_boots_the_last_one(
     let web = format!(
         "services: {{web: {{build: ., image: '{REGISTRY}/web', placement: n, command: /bin/sleep 3600, stop-signal: KILL}}}}"
     );
-    let mut site = Site::new(&(head.edited("count: 2", "count: 1") + &web));
+    let mut site = Site::new(&(head.replace("count: 2", "count: 1") + &web));
     let trust = |cluster: &Cluster| cluster.trust_registry("n-1", REGISTRY);
     site.boot_with("n-1", trust);
     site.logged("n-1", &format!("has to build the image {REGISTRY}/web"));

@@ -4,7 +4,6 @@ use std::fs;
 use std::fs::File;
 
 use super::Site;
-use crate::support::edit::Edit as _;
 use crate::support::examples::web_aws;
 use crate::support::terraform_state::resources;
 use crate::support::tools::{feed, installed, run};
@@ -16,9 +15,9 @@ const DATABASES: &str = "10.50.1.80";
 fn an_application_node_creates_its_user_and_answers_through_nginx() {
     let mut site = Site::new(
         &web_aws()
-            .edited("debian-13", "debian-12")
-            .edited("docker-29", "docker-20.10.24\n    interfaces: eth0")
-            .edited("image: shlinkio/", "image: lab/shlink:1 # "),
+            .replace("debian-13", "debian-12")
+            .replace("docker-29", "docker-20.10.24\n    interfaces: eth0")
+            .replace("image: shlinkio/", "image: lab/shlink:1 # "),
     );
     let certificate = start_databases(&mut site);
     site.boot_with("app-1", |cluster| {

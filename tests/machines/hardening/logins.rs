@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 use super::{SERVER, server};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
-use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 const FILE: &str = "services: {idle: {run: [sleep, infinity]}}\n";
@@ -51,7 +50,7 @@ fn takes_password(cluster: &Cluster, user: &str) -> [bool; 2] {
 fn passwords_end_only_after_a_proof_and_with_consent() {
     let mut cluster = server();
     cluster.run("s1", USERS);
-    let file = format!("{SERVER}{FILE}").edited("docker-26", "none");
+    let file = format!("{SERVER}{FILE}").replace("docker-26", "none");
     eventually("both kinds of passwords", || takes_password(&cluster, "bert") == [true; 2]);
 
     let refusal = cluster.deploy_fails(&file, "--user admin", "On s1, bert could no longer log in");
@@ -140,7 +139,7 @@ fn the_refusal_names_exactly_the_users_whom_sshd_then_rejects() {
     }
 
     // The provider's file comes before the drop-in, so no step could end the passwords.
-    let file = format!("{SERVER}{FILE}").edited("docker-26", "none");
+    let file = format!("{SERVER}{FILE}").replace("docker-26", "none");
     assert!(!cluster.deploy(&file, "").contains("turns off ssh passwords"));
     let warning = "sshd accepts passwords, because of /etc/ssh/sshd_config.d/00-provider.conf";
     assert_says(&cluster.ends_with(0, "status"), warning);
@@ -166,7 +165,7 @@ fn an_sshd_behind_a_socket_is_restricted_too() {
     cluster.run("s1", USERS);
     cluster.run("s1", "systemctl disable --now ssh.service && systemctl enable --now ssh.socket");
     eventually("both kinds of passwords", || takes_password(&cluster, "anna") == [true; 2]);
-    let file = format!("{SERVER}{FILE}").edited("docker-26", "none");
+    let file = format!("{SERVER}{FILE}").replace("docker-26", "none");
     assert!(!cluster.deploy(&file, "--accept password-users").contains("note:"));
     assert_eq!(takes_password(&cluster, "anna"), [false; 2]);
     assert!(logs_in(&cluster, "anna", "publickey"));

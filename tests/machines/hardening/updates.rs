@@ -5,7 +5,6 @@ use std::net::TcpListener;
 
 use super::{SERVER, server};
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::webhook::Webhook;
 
 const SERVICES: &str = "
@@ -82,6 +81,6 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
     assert_eq!(hook.texts().concat().matches("RESOLVED").count(), 3, "{:?}", hook.texts());
 
     // Without its list of held packages, nothing may go on updating.
-    cluster.deploy(&file.edited("edition: 2027", ""), "");
+    cluster.deploy(&file.replace("edition: 2027", ""), "");
     assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "");
 }

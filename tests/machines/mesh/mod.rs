@@ -165,7 +165,7 @@ fn a_running_cluster_gets_the_mesh_and_exchanges_its_servers() {
     // s3 returns with an empty disk, and s1 leaves.
     cluster.replace("s3", SERVERS[2].1);
     prepare(&cluster, "s3");
-    cluster.deploy(&site.edited(" s1: 203.0.113.11,", ""), "");
+    cluster.deploy(&site.replace(" s1: 203.0.113.11,", ""), "");
     assert!(downloads(&cluster, "s3"));
     assert!(!has_peer(&cluster, "s2", &key_of_s1) && !has_peer(&cluster, "s2", &key_of_s3));
     assert_eq!(cluster.run("s2", &device), first_device);

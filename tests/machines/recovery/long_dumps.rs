@@ -4,7 +4,6 @@ use std::fs;
 
 use super::shop::Shop;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 
 /// PostgreSQL keeps this index, and refuses it in a dump, which has an empty search path.
 const INDEX: &str = "create function plain(bigint) returns bigint immutable language sql as 'select $1';
@@ -42,7 +41,7 @@ fn a_dump_that_does_not_load_is_noticed_loaded_in_part_and_corrected() {
     shop.ends_with(0, "restore db --fetch db.sql");
     assert_says(&shop.ends_with(2, "restore db --fetch db.sql"), "exists");
     let dump = fs::read_to_string(desk.join("db.sql")).unwrap();
-    fs::write(desk.join("db.sql"), dump.edited("select plain(", "select public.plain(")).unwrap();
+    fs::write(desk.join("db.sql"), dump.replace("select plain(", "select public.plain(")).unwrap();
     shop.ends_with(0, "restore db --yes --from-file db.sql");
     shop.expect(&saved);
     assert_eq!(shop.as_owner("select name from names"), "O'Brien");
@@ -132,7 +131,7 @@ fn a_full_storage_recovers_and_a_shorter_keep_is_refused() {
     assert_says(&message, "seems to be full, and no backup was stored");
     assert_eq!(shop.own_backups(), before);
 
-    let shorter = shop.topology(&["d1"], "d1").edited("keep: 30d", "keep: 7d");
+    let shorter = shop.topology(&["d1"], "d1").replace("keep: 30d", "keep: 7d");
     shop.cluster.deploy_fails(&shorter, "", "`keep` goes from 30d to 7d");
     shop.cluster.deploy(&shorter, "--accept shorter-keep");
     shop.cluster.ends_with(0, "run backup-db");

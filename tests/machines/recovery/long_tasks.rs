@@ -4,7 +4,6 @@ use std::fs;
 
 use super::shop::{BOX, Shop, address};
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 
 #[test]
 fn an_upgrade_loses_no_write_and_can_be_undone() {
@@ -50,7 +49,7 @@ fn staging_gets_the_data_of_production_and_none_of_its_secrets() {
     );
     let desk = shop.cluster.desk().to_owned();
     let of_production = fs::read_to_string(desk.join("secrets.env")).unwrap();
-    fs::write(desk.join("staging.env"), of_production.edited("=of-", "=staging-")).unwrap();
+    fs::write(desk.join("staging.env"), of_production.replace("=of-", "=staging-")).unwrap();
     shop.ends_with(0, "deploy --yes --environment production --secrets secrets.env");
     shop.create_account();
     shop.ends_with(0, "run backup-db --environment production");

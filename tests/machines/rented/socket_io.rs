@@ -57,7 +57,7 @@ fn long_polling_websockets_and_the_assets_of_both_versions_work_with_two_replica
     let style = fs::read_to_string(example.join("app/src/style.css")).unwrap();
     let page = || lab.page(SERVERS[0].public[0], "chat", "/").unwrap();
     let first_page = page();
-    cluster.write_source("src/style.css", &style.edited("navy", "teal"));
+    cluster.write_source("src/style.css", &style.replace("navy", "teal"));
     cluster.deploy(&file, "");
     assert_ne!(page(), first_page);
     cluster.ends_with(0, "rollback --yes");

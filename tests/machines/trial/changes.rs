@@ -4,7 +4,6 @@ use std::process::Stdio;
 
 use super::laptop::Laptop;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::tools::run;
 use crate::support::wait::eventually;
 
@@ -55,7 +54,7 @@ fn the_drill_finds_a_missing_requires_and_a_port_that_was_opened_by_hand() {
     let directions = laptop.ends_with(0, "trial up");
     // The guard would repair our own chains, so the rule comes with a script that it does not know.
     let open = "systemctl stop rancher-gen-guard@node.timer; iptables -t mangle -I PREROUTING -p tcp --dport 5432 -j ACCEPT";
-    laptop.follow(&directions.edited(" 10.0.0.2", " 10.0.0.4"), "ssh", &format!("'{open}'"));
+    laptop.follow(&directions.replace(" 10.0.0.2", " 10.0.0.4"), "ssh", &format!("'{open}'"));
 
     let rows = laptop.drill(1);
     let different: Vec<&str> = rows.lines().filter(|row| row.contains("| differs |")).collect();

@@ -4,7 +4,6 @@ use std::fs;
 
 use super::laptop::Laptop;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::netns::{Namespace, answered};
 use crate::support::tools::run;
 
@@ -47,7 +46,7 @@ fn production_gets_no_packet_and_this_machine_stays_as_it_is() {
     let directions = laptop.ends_with(0, "trial up --secrets ../real.env");
     assert_says(&directions.replace("\n    ", " "), "cannot be reached: billing (203.0.113.99)");
     assert_says(&directions, "rancher-gen status --trial topology.yaml");
-    let with_exception = directions.edited("  curl ", "  env NO_PROXY=.example.com curl ");
+    let with_exception = directions.replace("  curl ", "  env NO_PROXY=.example.com curl ");
     assert_eq!(laptop.follow(&with_exception, "env", "--silent"), "version 1");
     assert_says(&laptop.follow(&directions, "chromium", "--headless --no-sandbox --dump-dom"), "version 1");
 

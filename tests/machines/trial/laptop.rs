@@ -92,7 +92,7 @@ impl Laptop {
     pub(super) fn build_database(&self, image: &str) {
         // The user `postgres` has its database already.
         let script = include_str!("../backups/entrypoint")
-            .edited("  createdb", "  [ $POSTGRES_USER = postgres ] || createdb");
+            .replace("  createdb", "  [ $POSTGRES_USER = postgres ] || createdb");
         self.build_script(image, &script, "ENV POSTGRES_USER=postgres");
     }
 

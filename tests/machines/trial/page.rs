@@ -15,7 +15,6 @@ use std::fs;
 use regex::Regex;
 
 use super::laptop::Laptop;
-use crate::support::edit::Edit as _;
 use crate::support::examples::top;
 use crate::support::fixtures::readme::{code_blocks, stated_exit_code};
 use crate::support::tools::run;
@@ -149,9 +148,9 @@ fn a_word_the_order_and_a_warning_count_and_a_time_does_not() {
     let same = "web  1.0.0  2027-01-02 03:04:05\nnote: more\n[2/2] b\n[1/2] a\ndone in 9 s\n";
     for (printed, expected) in [
         (same.to_owned(), ""),
-        (same.edited("done", "ready"), "has not printed: done in 46 s"),
-        ("done in 9 s\n".to_owned() + &same.edited("done", "ready"), "has printed earlier: done in 46 s"),
-        (same.edited("note", "warning"), "has also printed: warning: more"),
+        (same.replace("done", "ready"), "has not printed: done in 46 s"),
+        ("done in 9 s\n".to_owned() + &same.replace("done", "ready"), "has printed earlier: done in 46 s"),
+        (same.replace("note", "warning"), "has also printed: warning: more"),
     ] {
         assert_eq!(differences(&shown, &printed).join("\n"), expected);
     }

@@ -2,7 +2,6 @@
 
 use super::laptop::Laptop;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::fixtures::readme::code_blocks;
 
 const CLUB: &str = "name: club
@@ -78,7 +77,7 @@ fn a_release_a_rollback_a_restore_and_dead_servers() {
     assert_eq!(members(), "saved");
 
     laptop.ends_with(0, "trial replace data-1");
-    let refusal = laptop.ends_with(1, "deploy topology.yaml --trial --yes").edited(" --trial", "");
+    let refusal = laptop.ends_with(1, "deploy topology.yaml --trial --yes").replace(" --trial", "");
     let of_row = |node: &str| after(&format!("| {node} |")).split('`').skip(1).step_by(2).collect::<Vec<_>>();
     let (restore, leave) = (of_row("data-1")[0], of_row("data-1")[1]);
     assert_says(&refusal, restore.split(" --").next().unwrap());

@@ -2,7 +2,6 @@
 
 use super::laptop::Laptop;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::wait::eventually;
 
 const FILE: &str = r#"name: shop
@@ -71,9 +70,9 @@ fn the_drill_restores_the_archive_of_a_single_server() {
     let laptop = Laptop::with_installed_packages();
     let database = FILE.split_once("x-app").unwrap().0;
     let file = database
-        .edited("mesh: wireguard", "backups: {to: 'sftp:shop@storage.example.com:backups'}")
-        .edited(", s2: 198.51.100.42, s3: 192.0.2.201", "")
-        .edited("placement: all", "placement: all, backup: {schedule: daily, archive: true}");
+        .replace("mesh: wireguard", "backups: {to: 'sftp:shop@storage.example.com:backups'}")
+        .replace(", s2: 198.51.100.42, s3: 192.0.2.201", "")
+        .replace("placement: all", "placement: all, backup: {schedule: daily, archive: true}");
     laptop.write("topology.yaml", &file);
     laptop.ends_with(0, "trial up");
     assert_says(&laptop.drill(0), "restore | db | ok");

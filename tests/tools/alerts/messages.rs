@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::Watchers;
 use crate::support::cli::assert_says;
-use crate::support::edit::Edit as _;
 use crate::support::webhook::{TOKEN, Webhook};
 
 fn cluster(count: usize) -> (Watchers, Webhook) {
@@ -21,7 +20,7 @@ fn a_message_has_the_meaning_and_ends_with_a_command() {
     let weak = "web has 1 of 2 instances; one more failure stops it.\nNext: rancher-gen logs FILE web --node";
     assert_eq!(hook.texts(), [
         format!("shop, reported by n-1\nPROBLEM: n-2: web is ill. {weak} n-2"),
-        format!("shop, reported by n-1\nPROBLEM: n-1: web is ill. {} n-1", weak.edited("it.", "it. The other failures can stop more.")),
+        format!("shop, reported by n-1\nPROBLEM: n-1: web is ill. {} n-1", weak.replace("it.", "it. The other failures can stop more.")),
         "shop, reported by n-1\nPROBLEM: n-2 does not answer. This stops web and db.\nNext: rancher-gen status FILE".to_owned(),
     ]);
     let alert = &hook.messages()[0]["alerts"][0];

@@ -4,7 +4,6 @@ use std::fs;
 
 use regex::Regex;
 
-use crate::support::edit::Edit as _;
 use crate::support::tools;
 
 pub(crate) const VERSIONS: [u8; 2] = [11, 13];
@@ -69,7 +68,7 @@ mermaid.initialize({{startOnLoad: false, securityLevel: "strict"}});
     let (_, rest) = html.split_once("<pre id=\"answer\">").unwrap();
     let (answer, _) = rest.split_once("</pre>").unwrap();
     let answer =
-        answer.edited("&lt;", "<").edited("&gt;", ">").edited("&nbsp;", "\u{a0}").edited("&amp;", "&");
+        answer.replace("&lt;", "<").replace("&gt;", ">").replace("&nbsp;", "\u{a0}").replace("&amp;", "&");
     let answers: Vec<serde_json::Value> = serde_json::from_str(&answer)
         .unwrap_or_else(|error| panic!("{error}: Mermaid did not answer: {answer:?}"));
     assert_eq!(answers.len(), diagrams.len());

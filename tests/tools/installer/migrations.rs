@@ -17,6 +17,7 @@ has_present_format() { [ "$(<$FORMAT_RECORD)" = ${#MIGRATIONS[@]} ] && echo pres
 fn stored_node(command: &str) -> Node {
     let node = Node::new();
     node.run(&format!("(cd '{}' && {command}) | tar -x || exit", top().join("tests/stored").display()));
+    node.write("ports.list", "web tcp 80 80 all\n");
     node
 }
 
@@ -56,6 +57,19 @@ fn a_migration_that_fails_is_continued_by_the_next_run() {
                 "rmdir $HISTORY.new; alter; has_present_format; stat -c %a $HISTORY",
                 "2\tdone\t2\npresent\n600",
             ),
+        ],
+    );
+}
+
+#[test]
+fn the_number_waits_for_a_complete_folder_and_for_room_on_the_disk() {
+    stored_node("zcat 0.1.2/node.tar.gz").check(
+        RUNS,
+        &[
+            ("mkdir $FORMAT_RECORD.new; alter; rmdir $FORMAT_RECORD.new", "none"),
+            ("rm $HERE/ports.list; alter; cat $FORMAT_RECORD", "none\n2"),
+            ("echo 'db tcp 80 80 unknown' >$HERE/ports.list; alter; has_present_format", "none\npresent"),
+            ("cat $KEPT_PORTS", "db tcp 80 80 unknown"),
         ],
     );
 }

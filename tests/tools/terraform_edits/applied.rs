@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::account::{Account, is_infrastructure};
 use super::project::{CERTIFICATE, RENAMES};
-use crate::support::edit::Edit as _;
 use crate::support::examples::{rendered, topology};
 use crate::support::fixtures::terraform_edits::{Project, SHOP, edited};
 use crate::support::terraform::{Folder, lift_guards};
@@ -92,7 +91,7 @@ fn the_printed_commands_keep_the_load_balancer_and_the_other_nodes() {
 fn renaming_everything_moves_every_resource() {
     let folder = Folder::new(&rendered(SHOP).tree);
     run(&mut folder.terraform(&[CERTIFICATE], "apply -auto-approve"));
-    let renamed = Project::new().with_renames(SHOP, &edited(SHOP, &RENAMES).edited("store", "orders"));
+    let renamed = Project::new().with_renames(SHOP, &edited(SHOP, &RENAMES).replace("store", "orders"));
     folder.put(&rendered(&renamed).tree);
     let plan =
         run(&mut folder

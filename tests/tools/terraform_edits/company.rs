@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use super::account::Account;
 use crate::support::cli::{assert_says, rancher_gen};
-use crate::support::edit::Edit as _;
 use crate::support::fixtures::terraform_edits::{Project, edited};
 use crate::support::terraform_state::{data, values};
 use crate::support::tools::run;
@@ -29,7 +28,7 @@ fn restrict_staging(project: &Project, account: &Account) {
     fs::write(&own_file, settings).unwrap();
     let refusal = account.shell("terraform -chdir=staging/terraform plan -no-color").output().unwrap();
     assert_says(&String::from_utf8(refusal.stderr).unwrap(), "account ID not allowed");
-    fs::write(&own_file, settings.edited("111122223333", MOCK_ACCOUNT)).unwrap();
+    fs::write(&own_file, settings.replace("111122223333", MOCK_ACCOUNT)).unwrap();
 }
 
 #[test]
@@ -44,7 +43,7 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
     let ids: BTreeMap<String, String> = serde_json::from_str(&ids).unwrap();
     let ids: Vec<(&str, &str)> = ids.iter().map(|(from, to)| (from.as_str(), to.as_str())).collect();
     let text =
-        edited(&fs::read_to_string(data("company.yaml")).unwrap(), &ids).edited("production: {}", CACHE);
+        edited(&fs::read_to_string(data("company.yaml")).unwrap(), &ids).replace("production: {}", CACHE);
     let command = |text: &str, words: &str| {
         fs::write(project.path().join("shop.yaml"), text).unwrap();
         rancher_gen(project.path(), &words.split(' ').collect::<Vec<_>>())
@@ -126,7 +125,7 @@ fn two_environments_live_in_an_existing_vpc_and_leave_it_as_it_was() {
     assert!(plan.contains(r#"aws_dlm_lifecycle_policy.app["daily"] will be created"#), "{plan}");
     assert!(!plan.contains("must be replaced") && plan.contains(" 0 to destroy"), "{plan}");
 
-    render(&text.edited("10.40.1.0/24", "10.40.9.0/24"), "production");
+    render(&text.replace("10.40.1.0/24", "10.40.9.0/24"), "production");
     let told = refused(&format!(
         "{production} plan -no-color -refresh=false -state=../../staging/terraform/terraform.tfstate"
     ));

@@ -5,7 +5,6 @@ use std::fs;
 
 use super::account::Account;
 use crate::support::cli::{assert_says, rancher_gen};
-use crate::support::edit::Edit as _;
 use crate::support::fixtures::haproxy::{SITES_ON_AWS, private_sites_on_aws};
 use crate::support::fixtures::terraform_edits::Project;
 use crate::support::tools::run;
@@ -22,7 +21,7 @@ fn the_rules_are_applied_audited_and_changed() {
     fs::write(project.path().join("zone.tf"), ZONE).unwrap();
     run(&mut account.shell("terraform apply"));
     // The second file changes the actions of existing rules and listeners, and ends the stickiness.
-    for text in [SITES_ON_AWS.to_owned(), private_sites_on_aws().edited(", sticky: true", "")] {
+    for text in [SITES_ON_AWS.to_owned(), private_sites_on_aws().replace(", sticky: true", "")] {
         project.render(&text, &[]);
         account.terraform("fmt -check -diff");
         account.terraform("apply -parallelism=30");

@@ -65,6 +65,9 @@ impl Request {
     /// Checks that the request and its options fit a topology.
     pub(crate) fn check(&self, topology: &Topology, options: &Options) -> Result<(), Error> {
         options.check(topology)?;
+        if !options.upgrade.is_empty() && !self.restores_from(&Source::LastDump) {
+            return Err(Error::said(Exit::Usage, "only a deployment can upgrade a database"));
+        }
         match self {
             Self::Restore(restore) => restore.check(topology, options)?,
             Self::Kubernetes { operation } => operation.check(topology)?,

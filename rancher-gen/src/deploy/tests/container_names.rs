@@ -1,5 +1,10 @@
 //! A service is treated in the same way, whatever the name of its container is.
 
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::json;
+
 use super::{Simulation, deploy, options, version_of};
 use crate::remote::locked;
 
@@ -66,4 +71,39 @@ fn the_node_tells_two_containers_of_one_name_apart() {
     let topology = rancher_topology::load(&text).unwrap();
     let services = ["a", "b"].map(|node| topology.service_name_of(topology.node_named(node), "main"));
     assert_eq!(services, ["db", "wiki"]);
+}
+
+/// The installer and the playbook pass the same table.
+#[test]
+fn the_service_of_a_container_is_that_of_the_shared_table() {
+    #[derive(Deserialize)]
+    struct Case {
+        name: String,
+        services: Vec<String>,
+        processes: Vec<String>,
+        renamed: BTreeMap<String, String>,
+        reported: String,
+        service: String,
+    }
+    let table = include_str!("../../../../tests/data/decisions/service-of-container.json");
+    for case in serde_json::from_str::<Vec<Case>>(table).unwrap() {
+        let pool = json!({"os": "debian-13", "engine": "docker-29", "hosts": {"a": "10.0.0.2"}});
+        let mut file = json!({"name": "shop", "nodes": {"n": pool}});
+        for service in &case.services {
+            file["services"][service] = json!({"image": "app:1"});
+        }
+        for process in &case.processes {
+            file["services"][process] = json!({"run": "/usr/bin/app"});
+        }
+        for (container, service) in &case.renamed {
+            file["services"][service]["container-name"] = json!(container);
+        }
+        let topology = rancher_topology::load(&file.to_string()).expect(&case.name);
+        assert_eq!(
+            topology.service_name_of(topology.node_named("a"), &case.reported),
+            case.service,
+            "{}",
+            case.name
+        );
+    }
 }

@@ -49,7 +49,6 @@ use super::request::{Request, Rollback};
 use super::rollback::Earlier;
 use super::simulation::containers::Simulation;
 use super::{Obstacle, Options, Plan, Report, Secrets, Version};
-use crate::deploy::tests::edit::Edit as _;
 use crate::remote::{Nodes, locked};
 
 const NAMES: [&str; 5] = ["app", "api", "queue", "store", "wiki"];
@@ -310,7 +309,7 @@ fn check_edit(seed: u64) {
             .any(|(_, node, own)| *own == path && cluster.nodes[node].disk.get(own) == Some(&address));
         let is_named = plans
             // The note about a copy does not excuse a folder that has not arrived.
-            .edited("'s data stays in", "")
+            .replace("'s data stays in", "")
             .contains(&format!("stays in {path} on n-{}", address.octets()[3] - 10));
         assert!(is_used || is_named, "{path} of {address} is stranded\n{told}");
     }

@@ -44,8 +44,10 @@ fn short_call(line: &str) -> String {
     let (node, script) = line.split_once("$ ").unwrap();
     let Some((_, options)) = script.split_once("/secrets.env ") else { return format!("{node}: probe.sh") };
     let options = options.split(';').next().unwrap_or_default();
-    let options =
-        options.edited("--holder HOLDER ", "").edited("--lease 60 --progress ", "").edited(" --result", "");
+    let options = options
+        .replace("--holder HOLDER ", "")
+        .replace("--lease 60 --progress ", "")
+        .replace(" --result", "");
     format!("{node}: {}", if options == "--result" { "(installs)" } else { &options })
 }
 

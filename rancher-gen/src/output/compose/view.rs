@@ -220,6 +220,8 @@ pub(super) fn scratch(
         volumes.iter().filter_map(|own| Some(own.split_once(':')?.0)).filter(|own| !own.starts_with('/'));
     file.volumes = named.map(str::to_owned).collect::<indexmap::IndexSet<_>>().into_iter().collect();
     for service in &mut file.services {
+        // Only the node knows the build.
+        service.image = Raw::word("\"${RANCHER_GEN_SCRATCH_IMAGE}\"");
         service.network_mode = Some("none".to_owned());
         service.volumes.splice(..volumes.len(), volumes.iter().cloned());
         service.volumes.retain(|volume| !volume.starts_with(hosts::FOLDER));

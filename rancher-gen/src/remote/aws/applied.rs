@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use crate::tree::{self, Tree};
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::remote::Host;
@@ -77,9 +78,10 @@ struct State {
 #[derive(Default, Deserialize)]
 struct Outputs {
     deployment: Option<Output<Deployment>>,
-    environment: Option<Output<String>>,
     load_balancers: Option<Output<BTreeMap<String, LoadBalancer>>>,
-    nodes: Option<Output<BTreeMap<String, NodeOutput>>>,
+    /// Where the rendered files lack these two, the user can have outputs of the same names.
+    environment: Option<Output<Value>>,
+    nodes: Option<Output<Value>>,
 }
 
 #[derive(Deserialize)]
@@ -150,16 +152,18 @@ impl Applied {
         let all: Value =
             serde_json::from_slice(text).map_err(|error| format!("this is not JSON: {error}"))?;
         let unreadable = |error| format!("the outputs do not come from the rendered Terraform: {error}");
-        let State { outputs, resources } = if all.get("outputs").is_some() || all.get("resources").is_some() {
-            State::deserialize(&all).map_err(unreadable)?
-        } else if all.get("digests").is_some() {
+        let State { outputs, resources } = if all.get("digests").is_some() {
             let deployment = Some(Output { value: Some(Deployment::deserialize(&all).map_err(unreadable)?) });
             State { outputs: Outputs { deployment, ..Outputs::default() }, resources: None }
+        } else if all["resources"].is_array() {
+            State::deserialize(&all).map_err(unreadable)?
         } else {
-            State { outputs: Outputs::deserialize(&all).map_err(unreadable)?, resources: None }
+            let outputs = Outputs::deserialize(all.get("outputs").unwrap_or(&all)).map_err(unreadable)?;
+            State { outputs, resources: None }
         };
         let deployment = value(outputs.deployment);
-        let environment = value(outputs.environment).or_else(|| deployment.as_ref()?.environment.clone());
+        let environment =
+            if_rendered(outputs.environment).or_else(|| deployment.as_ref()?.environment.clone());
         let load_balancers = value(outputs.load_balancers);
         let instances = match (resources, &deployment) {
             // `apply -target` does not update the outputs.
@@ -167,7 +171,7 @@ impl Applied {
             (None, Some(deployment)) => (deployment.nodes.iter())
                 .filter_map(|node| Some((node.address, deployment.instances.get(&node.name)?.clone())))
                 .collect(),
-            (None, None) => value(outputs.nodes)
+            (None, None) => if_rendered::<BTreeMap<String, NodeOutput>>(outputs.nodes)
                 .unwrap_or_default()
                 .into_values()
                 .filter_map(|node| Some((node.private?.parse().ok()?, node.id?)))
@@ -175,6 +179,10 @@ impl Applied {
         };
         Ok(Self { deployment, environment, load_balancers: load_balancers.unwrap_or_default(), instances })
     }
+}
+
+fn if_rendered<T: DeserializeOwned>(output: Option<Output<Value>>) -> Option<T> {
+    serde_json::from_value(value(output)?).ok()
 }
 
 fn value<T>(output: Option<Output<T>>) -> Option<T> {

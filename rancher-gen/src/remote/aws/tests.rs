@@ -104,8 +104,9 @@ fn a_silent_node_ends_in_a_message() {
 #[test]
 fn instances_come_from_a_state_or_from_saved_outputs() {
     let deployment = json!({"region": "r", "bucket": "b", "nodes": [{"name": "n-1", "address": "10.0.1.11"}], "digests": {},
-        "instances": {"n-1": "i-saved"}, "load_balancers": []});
-    let outputs = json!({"deployment": {"value": deployment}});
+        "instances": {"n-1": "i-saved"}, "load_balancers": [], "resources": {"main.tf": "0a"}});
+    // The last two are outputs of the user.
+    let outputs = json!({"deployment": {"value": deployment}, "environment": {"value": [1]}, "resources": {"value": 1}});
     let instance = |id: &str, module: Value| {
         json!({"type": "aws_instance", "mode": "managed", "module": module,
             "instances": [{"index_key": "n-1", "attributes": {"id": id, "private_ip": "10.0.1.11"}}]})
@@ -120,10 +121,10 @@ fn instances_come_from_a_state_or_from_saved_outputs() {
         let applied = Applied::read(text.to_string().as_bytes()).unwrap();
         assert_eq!(applied.instances.values().collect::<Vec<_>>(), [expected]);
     }
-    for text in ["", "[", "{\"digests\": 1}"] {
+    for text in ["", "[", "[1]", "{\"digests\": 1}"] {
         assert!(Applied::read(text.as_bytes()).is_err(), "{text}");
     }
-    assert!(Applied::read(b"[1]").unwrap().deployment.is_none());
+    assert!(Applied::read(b"{}").unwrap().deployment.is_none());
 }
 
 #[test]

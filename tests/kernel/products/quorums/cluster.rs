@@ -8,7 +8,6 @@ use rancher_gen::tree::Tree;
 use rancher_topology::fix::Editor;
 use rancher_topology::{Fix, validate};
 
-use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::{onto, rendered, top};
 use crate::support::netns::Namespace;
@@ -126,7 +125,7 @@ impl Cluster {
         for file in ["compose.yaml", "prepare.person.sh"].map(|file| etc.join(file)) {
             // Not every service has something to prepare.
             let text = fs::read_to_string(&file).unwrap_or_default();
-            fs::write(file, text.edited("/srv/", &volumes)).unwrap();
+            fs::write(file, text.replace("/srv/", &volumes)).unwrap();
         }
         fs::write(etc.join("programs.yaml"), program_mounts(image)).unwrap();
         let start =

@@ -17,7 +17,6 @@ use super::tell;
 use crate::series::Series;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, Disk, People, on_machines};
-use crate::support::edit::Edit as _;
 use crate::support::tools::{feed, installed};
 use crate::support::wait::eventually;
 use crate::support::webhook::Webhook;
@@ -216,7 +215,7 @@ impl Club {
         );
         assert_ne!(follow(&self.cluster, "rollback", "spare.yaml"), Outcome::Healthy);
         assert_eq!(self.stored_backups(), before.1);
-        fs::write(&file, spare.edited("heartbeat: {secret: BEAT}, ", "")).unwrap();
+        fs::write(&file, spare.replace("heartbeat: {secret: BEAT}, ", "")).unwrap();
         assert_eq!(follow(&self.cluster, PIPELINE, "spare.yaml"), Outcome::Healthy);
 
         // The clone's own backup is the only new one.

@@ -162,10 +162,10 @@ pub(in crate::deploy::plan) fn other_images(input: PlanInput<'_>) -> Option<Obst
         // After an upgrade, the earlier data needs the earlier image.
         let mut set_aside = survey.set_aside.get(service.name.as_str()).into_iter().flatten();
         if let Some(old_image) = healthy.images.get(service.name.as_str())
-            && let Some(image) = service.image()
-            && old_image != image
-            && !set_aside.any(|folder| folder.image == image)
+            && service.image() != Some(old_image)
+            && !set_aside.any(|folder| folder.image == service.image().unwrap_or_default())
         {
+            let image = service.image().unwrap_or("no image");
             lines.push(format!(
                 "{} has {image} in this file, and had {old_image} in the last healthy deployment.\n",
                 service.name

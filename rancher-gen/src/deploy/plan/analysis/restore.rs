@@ -78,7 +78,7 @@ impl<'a> Restoration<'a> {
                     );
                     return Some(Obstacle::new(Refusal::BackupChoice, reason));
                 };
-                let image = service.image()?;
+                let image = service.image().unwrap_or("no image");
                 if folder.image.is_empty() || folder.image == image || options.accepts(Refusal::UndoImage) {
                     return None;
                 }
