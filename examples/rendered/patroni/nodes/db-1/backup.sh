@@ -25,7 +25,7 @@ set -uo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd) || exit 1
 # From backups/SERVICE/backup.conf, which names at least one folder.
-REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
+REPOSITORY='' REGION='' KEEP_DAYS='' OVERDUE='' METHOD='' CONTAINER='' IMAGE='' UNIT='' RUN_AS='' GRACE='' COMPOSE='' FOLDERS=() OTHER_MOUNTS=() OTHER_WRITERS=() EXCLUDED=()
 SECRET_SUFFIX='' FORMAT='' HAS_ARCHIVE=''
 declare -A SCRIPTS=()
 
@@ -1060,6 +1060,8 @@ resume_service() {
     local row rows name due code=0
     [ -e "$WORK/paused" ] || return 0
     mapfile -t rows < <(tac "$WORK/paused")
+    # An empty file stands for the service alone.
+    [ "${#rows[@]}" -gt 0 ] || rows=("${CONTAINER:-$UNIT}")
     rm "$WORK/paused"
     for row in ${rows[@]+"${rows[@]}"}; do
         read -r name due <<<"$row"
@@ -1385,8 +1387,7 @@ copy_configuration() {
     while IFS=$'\t' read -r mode owner path; do
         chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
     done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
-    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g" || return
-    [ -z "${PINNED_IMAGE-}" ] || sed -i "s|^    image: .*|    image: \"$PINNED_IMAGE\"|" "$WORK/scratch/compose.yaml"
+    [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g"
 }
 
 # shellcheck disable=SC2086
@@ -1394,7 +1395,7 @@ create_container() (
     name=${SERVICE,,}
     set -- "$WORK/scratch" --no-start $COMPOSE -p "${TWIN}_${name//./-}"
     installed_secrets
-    create_twin "$@"
+    RANCHER_GEN_SCRATCH_IMAGE=${PINNED_IMAGE:-$IMAGE} create_twin "$@"
 )
 
 # On a kernel without memory limits, `docker update` succeeds and does nothing. The container still has `oom_score_adj`.

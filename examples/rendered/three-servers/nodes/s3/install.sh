@@ -1,1 +1,1 @@
-../../../../rancher-1-ha-aws/rendered/as-written/nodes/mgmt-host-1/install.sh
+../s1/install.sh

@@ -4,7 +4,7 @@ name: "rancher-gen-scratch_db"
 services:
   db:
     container_name: "rancher-gen-scratch.db"
-    image: "postgres:17.6"
+    image: "${RANCHER_GEN_SCRATCH_IMAGE}"
     network_mode: "none"
     environment:
       POSTGRES_USER: "shop"

@@ -4,7 +4,7 @@ name: "rancher-gen-scratch_redis"
 services:
   redis:
     container_name: "rancher-gen-scratch.redis"
-    image: "redis:8.2.1"
+    image: "${RANCHER_GEN_SCRATCH_IMAGE}"
     command: ["redis-server", "--appendonly", "yes"]
     network_mode: "none"
     volumes:
