@@ -27,7 +27,8 @@ use crate::report::Source;
 /// ")?;
 ///
 /// let report = rancher_gen::Project::open(folder.path().join("topology.yaml"))?.validate(None);
-/// let topology = report.topology.ok_or("the file has errors")?;
+/// assert_ne!(report.worst(), Some(rancher_topology::Severity::Error));
+/// let topology = report.topology.ok_or("the file cannot be resolved")?;
 /// assert_eq!(topology.services[0].files[0].contents(), Some("port 80"));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
