@@ -79,7 +79,7 @@
 // The build with the command line still finds the code that nothing uses.
 #![cfg_attr(
     not(feature = "cli"),
-    allow(dead_code, unused_imports, reason = "only the command line uses some items")
+    allow(dead_code, unused_imports, unreachable_pub, reason = "only the command line uses some items")
 )]
 
 mod answers;

@@ -7,7 +7,6 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
 use crate::support::compose::yaml;
-use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
 use crate::support::examples::{AS_WRITTEN, file, onto, rendered, without_docs};
 use crate::support::fixtures::health::containers;
@@ -171,7 +170,7 @@ services: {{web: {{image: 'web:1', listen: {}, health: /up, {keys}}}}}
         // The server has only a loopback address, which the script would refuse for a site.
         let script = node.0.path().join("nodes/box/health.sh");
         let text = std::fs::read_to_string(&script).unwrap();
-        std::fs::write(&script, text.edited(") reachable ", ") true ").edited("FOR_OTHERS=yes ", ""))
+        std::fs::write(&script, text.replace(") reachable ", ") true ").replace("FOR_OTHERS=yes ", ""))
             .unwrap();
         let reason = String::from_utf8(node.run(&["web"], &[]).stderr).unwrap();
         (site.requests.recv().unwrap(), reason)

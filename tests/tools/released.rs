@@ -120,7 +120,7 @@ const TOPOLOGY_COMMANDS: [&str; 8] = [
 #[test]
 fn json_keeps_every_key_of_0_1_6_with_its_type() {
     let release = V0_1_6;
-    let [before, after] = release.facts(|program| {
+    let [mut before, after] = release.facts(|program| {
         let commands = [TOPOLOGY_COMMANDS.as_slice(), &["plan old.yaml new.yaml"]].concat();
         let mut facts = release.shape_for_examples(program, &commands);
         for command in [
@@ -136,6 +136,10 @@ fn json_keeps_every_key_of_0_1_6_with_its_type() {
         let command = "rules open docker-28.5.txt";
         facts.extend(shape(command, &json(program, &top().join("tests/hosts"), command)));
         facts
+    });
+    // The changelog names this one: only the rendered folder has the text of Patroni's file.
+    before.retain(|fact| {
+        !fact.contains("three-servers/topology.yaml: show old.yaml: .services.db.files[].text")
     });
     assert_keeps_shape(&before, &after);
 }

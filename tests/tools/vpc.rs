@@ -102,13 +102,11 @@ fn with_the_playbook_nodes_install_the_agent_and_ssh_uses_it() {
 }
 
 #[test]
-fn the_playbook_and_printed_commands_go_through_the_bastion() {
+fn the_playbook_goes_through_the_bastion() {
     let plain = "name: lab\nnetwork: {name: lab, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}\nnodes:\n  \
         gate: {first-address: {a: 10.0.1.5}, os: debian-13, engine: none, bastion: true}\n  \
         web: {count: 1, first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29}\n";
-    for (text, jump, login) in
-        [(SHOP, "gate.shop", "admin@10.20.11.10 sudo"), (plain, "10.0.1.5", "root@10.0.1.10")]
-    {
+    for (text, jump) in [(SHOP, "gate.shop"), (plain, "10.0.1.5")] {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("new"), text).unwrap();
         assert_eq!(rancher_gen(folder.path(), &["render", "new", "--out", "out"]).code, Some(0));
@@ -118,7 +116,5 @@ fn the_playbook_and_printed_commands_go_through_the_bastion() {
             .current_dir(folder.path().join("out/ansible")));
         let host: Value = serde_json::from_str(&host).unwrap();
         assert_eq!(host["ansible_ssh_common_args"], format!("-o ProxyJump={jump}"));
-        let runbook = fs::read_to_string(folder.path().join("out/docs/runbook.md")).unwrap();
-        assert!(runbook.contains(&format!("ssh -J {jump} {login}")), "{runbook}");
     }
 }

@@ -60,3 +60,19 @@ pub(crate) fn user(topology: &Topology, pool: &Pool) -> Option<&'static str> {
         Provider::Plain => Some("root"),
     }
 }
+
+#[test]
+fn printed_commands_go_through_the_bastion() {
+    let on_aws = include_str!("../../../tests/data/terraform/private.yaml");
+    let plain = "name: lab
+network: {name: lab, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24}}}
+nodes:
+  gate: {first-address: {a: 10.0.1.5}, os: debian-13, engine: none, bastion: true}
+  web: {count: 1, first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29}";
+    for (text, expected) in
+        [(on_aws, "ssh -J gate.shop admin@10.20.11.10 sudo"), (plain, "ssh -J 10.0.1.5 root@10.0.1.10")]
+    {
+        let topology = rancher_topology::load(text).unwrap();
+        assert_eq!(as_root(&topology, topology.node_named("web-1").unwrap()), expected);
+    }
+}

@@ -87,7 +87,7 @@ type Line<'a> = (&'a str, &'a str, &'a str);
 /// without any folder. A folder that the new topology lists under `disposable` has no fate.
 ///
 /// ```
-/// use rancher_topology::rollout::{Fate, Folder, fates};
+/// use rancher_topology::change::{Fate, Folder, fates};
 ///
 /// let new = rancher_topology::load("
 /// name: tiny

@@ -33,7 +33,7 @@ pub(super) const OVERRIDES: &str = "$rancher_topology::Overrides";
 /// file.environments.insert("staging".parse()?, staging.into());
 ///
 /// let topology = Topology::from_yaml_in(&file.to_yaml(), Some("staging"))?;
-/// assert_eq!(topology.services[0].image, "example/shop:1.1.0");
+/// assert_eq!(topology.services[0].image(), Some("example/shop:1.1.0"));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -14,7 +14,8 @@ pub type Known = BTreeMap<Field, Intervals>;
 /// Sets of packets of one family, with exact set operations.
 ///
 /// ```
-/// use rancher_topology::packet::{Family, Field, Intervals, Known, Space};
+/// use rancher_topology::packet::{Family, Field, Known, Space};
+/// use rancher_topology::scalar::Intervals;
 ///
 /// let mut space = Space::new(Family::V4);
 /// let tcp = |first, last| {

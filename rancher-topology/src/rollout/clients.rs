@@ -88,7 +88,7 @@ pub(super) fn resolves_each_time(client: &Service) -> bool {
     matches!(client.image_name(), Some("caddy" | "traefik"))
 }
 
-/// Returns the entries of [`local_servers`] whose client can keep an old address.
+/// Returns the containers of a node that can keep an old address, each with the servers that it finds there by name.
 #[must_use]
 pub fn caching_clients(topology: &Topology, node: NodeId) -> BTreeMap<Name, BTreeSet<Name>> {
     let (mut all, containers) = (local_servers(topology, node), containers_on(topology, node));

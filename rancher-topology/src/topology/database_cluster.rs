@@ -12,7 +12,7 @@ use crate::scalar::{Key, Name, Os, Text};
 /// The systems with a safe Patroni, and the major version of their PostgreSQL.
 const SYSTEMS: [(Os, u32); 2] = [(Os::Debian13, 17), (Os::Ubuntu2604, 18)];
 
-/// A PostgreSQL with `placement`. Its parts are ordinary services and load balancers, so it is not in [`Topology::databases`].
+/// A PostgreSQL with `placement`. Its parts are ordinary services and load balancers, so it is not in [`databases`](crate::topology::Parts::databases).
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct DatabaseCluster {

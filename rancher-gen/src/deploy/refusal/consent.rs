@@ -21,7 +21,7 @@ pub enum Consent {
     Adopt(Vec<String>),
     /// Entries for [`Options::accept`](crate::deploy::Options::accept).
     Accept(Vec<String>),
-    /// A service for [`Options::restore`](crate::deploy::Options::restore), with [`Source::LastDump`](crate::deploy::Source::LastDump).
+    /// A service for [`Options::upgrade`](crate::deploy::Options::upgrade).
     Upgrade(String),
     /// [`Options::take_lock`](crate::deploy::Options::take_lock).
     TakeLock,

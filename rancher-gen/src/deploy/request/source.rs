@@ -10,7 +10,7 @@ use super::PointInTime;
 use crate::error::Error;
 use crate::exit::Exit;
 
-/// The data for the services in [`Options::restore`](crate::deploy::Options::restore).
+/// The data for the services of a [`Restore`](crate::deploy::Restore).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
