@@ -2949,11 +2949,14 @@ BACKUPS=$STATE/backups
 # A repeated restore sets the half-restored data aside too. `--undo` needs the data from before the first attempt.
 # shellcheck disable=SC2016 # awk expands it
 record_aside() { # SERVICE FOLDER PATH
-    local file=$BACKUPS/$1/aside.next first
+    local file=$BACKUPS/$1/aside.next first image
     first=$(first_aside "$1" "$2")
     if [[ $first == - || -e $first ]]; then return; fi
     folder=$2 filter_lines "$file" awk -F"$TAB" '$1 != ENVIRON["folder"]'
-    append_lines "$file" "$2$TAB$3$TAB$(defined_in image "$ETC/backups/$1/compose.yaml")"
+    image=$(backup_setting "$ETC" "$1" IMAGE 2>/dev/null)
+    # An installed backup.conf without IMAGE has a compose file with the name in place of a variable.
+    [ -n "$image" ] || image=$(defined_in image "$ETC/backups/$1/compose.yaml")
+    append_lines "$file" "$2$TAB$3$TAB$image"
 }
 
 first_aside() { # SERVICE FOLDER
