@@ -199,11 +199,26 @@ fn with_first_ports(definitions: &str) -> String {
 }
 
 /// The setup job of a database has a new program, and a repetition changes nothing.
-fn without_setup_job(definitions: String) -> String {
+fn without_setup_job(definitions: &str) -> String {
     match definitions.strip_prefix("db-setup\t").and_then(|rest| rest.split_once('\t')) {
         Some((_digest, rest)) => rest.to_owned(),
-        None => definitions,
+        None => definitions.to_owned(),
     }
+}
+
+/// The node chooses the image and the host ports of a temporary container.
+fn without_images_and_ports(definitions: &str) -> String {
+    let mut kept = Vec::new();
+    let mut is_chosen = false;
+    for line in definitions.lines() {
+        if !line.starts_with("      - ") {
+            is_chosen = line.starts_with("    image: ") || line == "    ports:";
+        }
+        if !is_chosen {
+            kept.push(line);
+        }
+    }
+    kept.join("\n")
 }
 
 /// The host ports are a part of the definitions.
@@ -217,15 +232,13 @@ fn assert_keeps_definitions(release: &Release) {
         assert_eq!(now.code, Some(0), "{}", now.err);
         let after = definitions(&folder.path().join("now"));
         for (path, before) in definitions(&folder.path().join("released")) {
-            // These files start only temporary containers.
-            if path.contains("/stand-ins/") || path.contains("/backups/") {
-                continue;
-            }
             // The variables for the ports came with 0.1.5.
             let comparable =
                 |text: &String| if release.version < "0.1.5" { with_first_ports(text) } else { text.clone() };
-            let now = after.get(&path).map(comparable).map(without_setup_job);
-            assert_eq!(now, Some(without_setup_job(before)), "{path} of {file}");
+            let is_temporary = path.contains("/stand-ins/") || path.contains("/backups/");
+            let fixed_part = if is_temporary { without_images_and_ports } else { without_setup_job };
+            let now = after.get(&path).map(|text| fixed_part(&comparable(text)));
+            assert_eq!(now, Some(fixed_part(&before)), "{path} of {file}");
             compared += 1;
         }
     }

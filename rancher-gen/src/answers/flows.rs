@@ -7,7 +7,6 @@ use serde::Serialize;
 
 /// A flow as it is printed.
 #[derive(Serialize)]
-#[non_exhaustive]
 pub(crate) struct Row<'t> {
     pub client: &'t str,
     pub server: &'t str,

@@ -23,7 +23,6 @@ use rancher_topology::{Span, Topology};
 use crate::report::place::{Lines, Position};
 
 /// A topology prepared for questions. Each part is computed once, on first use.
-#[non_exhaustive]
 pub(crate) struct Analysis<'t> {
     pub topology: &'t Topology,
     pub flows: &'t FlowGraph,
@@ -72,7 +71,6 @@ impl<'t> Analysis<'t> {
 
 /// A question that cannot be asked, such as one with an unknown name.
 #[derive(Debug)]
-#[non_exhaustive]
 pub(crate) struct InvalidQuestion {
     pub message: String,
     /// The remedy, followed by any further problems and their remedies.

@@ -6,8 +6,8 @@
 use std::fmt::Write as _;
 
 use rancher_topology::foreign::{self, Kind, NodeId, Tree};
+use rancher_topology::scalar::Mount;
 
-use crate::output::compose::Mount;
 use crate::quote;
 
 /// The keys by which a client could find the container.
@@ -97,7 +97,7 @@ impl OneOffDefinition {
             // Compose reads `$$` as one dollar sign.
             let source = mount.source.replace("$$", "$");
             self.add_row("mount", &format!("{source}\t{}", file.in_one_line(*entry)?));
-            if mount.is_writable {
+            if !mount.is_read_only {
                 self.add_row("writable", &source);
             }
         }
@@ -119,10 +119,7 @@ struct ComposeFile(Tree);
 impl ComposeFile {
     /// Returns nothing for a collection.
     fn text(&self, node: NodeId) -> &str {
-        match &self.0.nodes[node].kind {
-            Kind::Scalar { text, .. } => text,
-            Kind::Sequence(_) | Kind::Mapping(_) => "",
-        }
+        self.0.scalar(node).unwrap_or_default()
     }
 
     fn entries(&self, node: NodeId) -> Vec<(&str, NodeId)> {

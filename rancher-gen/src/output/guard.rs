@@ -88,11 +88,7 @@ fn need_of(topology: &Topology, service: ServiceId) -> &'static str {
 fn used_folders(topology: &Topology, id: ServiceId) -> BTreeSet<&str> {
     let service = &topology[id];
     let mut folders = BTreeSet::from_iter(stored_data(topology, id));
-    for volume in &service.volumes {
-        if let Some((source, _)) = volume.split_once(':') {
-            folders.insert(source.trim_end_matches('/'));
-        }
-    }
+    folders.extend(service.mounts().map(|mount| mount.source.trim_end_matches('/')));
     if let ServiceNetwork::Of(owner) = service.network {
         folders.extend(stored_data(topology, owner));
     }

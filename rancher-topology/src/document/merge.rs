@@ -90,7 +90,9 @@ impl Tree {
         if let Kind::Mapping(entries) = &self.nodes[id].kind { Some(entries) } else { None }
     }
 
-    pub(crate) fn scalar(&self, id: NodeId) -> Option<&str> {
+    /// Returns the text of a node, or `None` for a sequence or a mapping.
+    #[must_use]
+    pub fn scalar(&self, id: NodeId) -> Option<&str> {
         if let Kind::Scalar { text, .. } = &self.nodes[id].kind { Some(text) } else { None }
     }
 }

@@ -3,8 +3,7 @@
 use super::settings::{Value, settings};
 use super::{Data, Image, Server, recognisable};
 use crate::topology::{
-    DataDisk, Service, ServiceId, Topology, contains, is_configuration, is_read_only, writable_volumes,
-    written_volumes,
+    DataDisk, Service, ServiceId, Topology, contains, is_configuration, writable_volumes, written_volumes,
 };
 
 /// A folder in a container in which a server stores data.
@@ -179,10 +178,7 @@ fn default_folder(data: &Data, major: Option<u32>) -> String {
 /// Returns whether a configuration file may set another folder: the service has such a file and an unexplained volume.
 fn may_be_set_in_a_file(service: &Service, folder: &str) -> bool {
     let targets = || {
-        let volumes = service
-            .volumes
-            .iter()
-            .filter_map(|volume| Some((volume.split(':').nth(1)?, !is_read_only(volume))));
+        let volumes = service.mounts().map(|mount| (mount.target, !mount.is_read_only));
         volumes.chain(service.files.iter().map(|file| (file.path.as_str(), false)))
     };
     let arguments = service.arguments();

@@ -3,7 +3,8 @@
 //! `users_of` in `templates/node/facts/data-users.sh` applies the same rule to the containers that really run.
 
 use super::stored_data;
-use crate::topology::{NodeId, Service, ServiceId, Topology, contains, is_read_only};
+use crate::scalar::Mount;
+use crate::topology::{NodeId, Service, ServiceId, Topology, contains};
 
 /// A service, a job or a host process that has some data among its folders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,7 +51,7 @@ impl Topology {
             let mut mounts = mounts_of(&self[service]);
             mounts.retain(|mount| contains(path, mount.source) || around.contains(&mount.source));
             if !mounts.is_empty() {
-                users.push(DataUser { service, writes: mounts.iter().any(|mount| mount.is_writable) });
+                users.push(DataUser { service, writes: mounts.iter().any(|mount| !mount.is_read_only) });
             }
         }
         users
@@ -82,24 +83,13 @@ impl Topology {
     }
 }
 
-struct Mount<'a> {
-    /// The folder on the node, or the named volume.
-    source: &'a str,
-    is_writable: bool,
-}
-
+/// Returns the volumes of a container, or the data folders of a host process. No source ends with a slash.
 fn mounts_of(service: &Service) -> Vec<Mount<'_>> {
-    let mut mounts = Vec::new();
-    for volume in &service.volumes {
-        // An entry without a source is an anonymous volume.
-        if let Some((source, _)) = volume.split_once(':') {
-            mounts.push(Mount { source: source.trim_end_matches('/'), is_writable: !is_read_only(volume) });
-        }
-    }
-    for folder in service.process().into_iter().flat_map(|process| &process.data) {
-        mounts.push(Mount { source: folder, is_writable: true });
-    }
-    mounts
+    let volumes = service.mounts().map(|mount| Mount { source: mount.source.trim_end_matches('/'), ..mount });
+    let folders = service.process().into_iter().flat_map(|process| &process.data);
+    volumes
+        .chain(folders.map(|folder| Mount { source: folder, target: folder, is_read_only: false }))
+        .collect()
 }
 
 #[cfg(test)]

@@ -66,7 +66,7 @@ fn is_plain_path(path: &str) -> bool {
 
 /// Returns the paths in the container at which something is mounted.
 fn mounts(service: &Service) -> impl Iterator<Item = &str> {
-    let volumes = service.volumes.iter().map(|volume| volume.split(':').nth(1).unwrap_or(volume));
+    let volumes = service.mounts().map(|mount| mount.target);
     let tmpfs = service.tmpfs.iter().filter_map(|folder| folder.split(':').next());
     let files = service.files.iter().map(|file| file.path.as_str());
     let secrets = service.options.secrets.iter().map(|file| file.path.as_str());

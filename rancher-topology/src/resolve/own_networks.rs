@@ -59,7 +59,7 @@ impl Resolver<'_> {
             let help = "put the service and its neighbours into that bridge alone, or remove that key from the bridge";
             self.error(unusable(message, service.span).why(why).help(help));
         }
-        if service.volumes.iter().any(|volume| volume.split(':').nth(1) == Some("/etc/hosts"))
+        if service.mounts().any(|mount| mount.target == "/etc/hosts")
             || service.files.iter().any(|file| file.path == "/etc/hosts")
         {
             let error = unusable(format!("`{name}` has its own /etc/hosts"), service.span);

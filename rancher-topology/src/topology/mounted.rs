@@ -6,6 +6,7 @@ use super::{NodeId, Service, ServiceId, Topology, contains, is_of_system, writab
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
+use crate::scalar::Mount;
 
 /// Extensions of files that programs read and seldom write. Others, such as `config`, are also used for folders.
 const ENDINGS: [&str; 12] =
@@ -43,7 +44,7 @@ pub struct MountedFile<'t> {
 
 /// Returns whether an entry of `volumes` has the mode `ro`.
 pub(crate) fn is_read_only(volume: &str) -> bool {
-    volume.split(':').nth(2).is_some_and(|modes| modes.split(',').any(|mode| mode == "ro"))
+    Mount::of(volume).is_some_and(|mount| mount.is_read_only)
 }
 
 /// Returns a read-only entry of `volumes` without the mode `ro`.
@@ -54,6 +55,11 @@ pub(crate) fn made_writable(volume: &str) -> String {
 }
 
 impl Service {
+    /// Returns the entries of `volumes`, in file order.
+    pub fn mounts(&self) -> impl Iterator<Item = Mount<'_>> {
+        self.volumes.iter().filter_map(|entry| Mount::of(entry))
+    }
+
     /// Returns the volumes that mount a single file, judging by the extension: `nginx.conf`.
     ///
     /// If such a file does not exist, Docker creates a folder of that name, and the program in the container fails.
@@ -63,31 +69,28 @@ impl Service {
 
     /// Returns the names of the named volumes that the service can write to.
     pub fn writable_named_volumes(&self) -> impl Iterator<Item = &str> {
-        let writable = self.volumes.iter().filter(|text| !text.starts_with('/') && !is_read_only(text));
-        writable.filter_map(|text| text.split(':').next())
+        let writable = self.mounts().filter(|mount| !mount.source.starts_with('/') && !mount.is_read_only);
+        writable.map(|mount| mount.source)
     }
 
     fn bind_mounts(&self) -> impl Iterator<Item = MountedFile<'_>> {
         self.volumes.iter().enumerate().filter_map(|(volume, text)| {
-            let mut parts = text.split(':');
-            let (on_node, in_container) = (parts.next()?, parts.next()?);
-            let file = MountedFile { on_node, in_container, is_read_only: is_read_only(text), volume };
+            let Mount { source: on_node, target: in_container, is_read_only } = Mount::of(text)?;
+            let file = MountedFile { on_node, in_container, is_read_only, volume };
             on_node.starts_with('/').then_some(file)
         })
     }
 
     /// Returns the node's folders that the containers can write to, except those of the operating system.
     pub fn writable_folders(&self) -> impl Iterator<Item = &str> {
-        self.volumes.iter().filter_map(|text| {
-            let mut parts = text.split(':');
-            let (on_node, in_container) = (parts.next()?, parts.next()?);
+        self.mounts().filter_map(|Mount { source: on_node, target: in_container, is_read_only }| {
             let is_folder = on_node.starts_with('/') && !is_file(on_node) && !is_file(in_container);
             let folder = on_node.trim_end_matches('/');
             let is_log = folder.starts_with("/var/log/");
             // A folder such as `/root/.ssh` must keep its owner.
             let is_own =
                 !folder.contains("/.") && (is_log || !is_of_system(folder)) && !SHARED.contains(&folder);
-            (is_folder && is_own && !is_read_only(text)).then_some(on_node)
+            (is_folder && is_own && !is_read_only).then_some(on_node)
         })
     }
 }

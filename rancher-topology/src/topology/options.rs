@@ -183,10 +183,7 @@ impl Service {
 
     /// Returns the names of the Docker volumes in `volumes`.
     pub fn named_volumes(&self) -> impl Iterator<Item = &str> {
-        self.volumes
-            .iter()
-            .filter_map(|volume| volume.split(':').next())
-            .filter(|source| !source.starts_with('/'))
+        self.mounts().map(|mount| mount.source).filter(|source| !source.starts_with('/'))
     }
 
     /// Returns the secrets that a node needs for this service: in variables, in files, within texts and for the

@@ -144,7 +144,7 @@ impl Service {
 
     /// Returns whether its containers can use the API of Docker through a mount.
     pub(crate) fn mounts_docker_socket(&self) -> bool {
-        let mut sources = self.volumes.iter().filter_map(|volume| Some(Path::new(volume.split_once(':')?.0)));
+        let mut sources = self.mounts().map(|mount| Path::new(mount.source));
         sources.any(|source| {
             source.ends_with("docker.sock")
                 || Self::DOCKER_FOLDERS.iter().any(|folder| source == Path::new(folder))

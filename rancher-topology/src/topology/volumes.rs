@@ -1,6 +1,6 @@
 //! The folders and named volumes to which a service can write.
 
-use super::{Service, is_read_only};
+use super::Service;
 
 /// Operating system paths, which never hold service data. Source: Filesystem Hierarchy Standard 3.0.
 const SYSTEM: [&str; 25] = [
@@ -33,10 +33,9 @@ const SYSTEM: [&str; 25] = [
 
 /// Returns the writable volumes and the data folders of a service, as host path and container path.
 pub(crate) fn writable_volumes(service: &Service) -> impl Iterator<Item = (&str, &str)> {
-    let parts = service.volumes.iter().filter_map(|volume| {
-        let mut parts = volume.split(':');
-        let (source, target) = (parts.next()?.trim_end_matches('/'), parts.next()?.trim_end_matches('/'));
-        (!is_read_only(volume) && !source.is_empty()).then_some((source, target))
+    let parts = service.mounts().filter_map(|mount| {
+        let (source, target) = (mount.source.trim_end_matches('/'), mount.target.trim_end_matches('/'));
+        (!mount.is_read_only && !source.is_empty()).then_some((source, target))
     });
     // A host process sees its folders at their own paths.
     let folders = service.process().into_iter().flat_map(|process| &process.data);

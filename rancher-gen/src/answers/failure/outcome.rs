@@ -158,7 +158,6 @@ fn remarks(topology: &Topology, outcome: &Outcome) -> Vec<rancher_topology::ranc
 }
 
 /// The container counts of a service or a mesh.
-#[non_exhaustive]
 pub(crate) struct Members {
     pub name: String,
     pub quorum: Quorum,

@@ -15,7 +15,6 @@ use super::{partition, verdict, words, writes};
 const MOST: usize = 12;
 
 /// A family of failure sets that take a component down, or a remark on the search.
-#[non_exhaustive]
 pub(crate) struct Row<'s> {
     /// The number of failures in each set.
     pub size: String,

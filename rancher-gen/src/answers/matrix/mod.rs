@@ -19,7 +19,6 @@ use super::names::{self, addresses_of};
 #[derive(Serialize, JsonSchema)]
 #[schemars(title = "Matrix")]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) struct Printed {
     /// Groups of endpoints with the same inbound access, outbound access and listeners.
     classes: Vec<Alike>,
@@ -37,7 +36,6 @@ pub(crate) struct Printed {
 /// Requests that a load balancer forwards only for some endpoints.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) struct Restricted {
     /// The name of the load balancer.
     load_balancer: String,
@@ -101,7 +99,6 @@ struct Listens {
 /// Allowed traffic from one class to another.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) struct Open {
     /// The index of the source class, from 0.
     pub from: usize,
@@ -117,7 +114,6 @@ pub(crate) struct Open {
 
 #[derive(Serialize, JsonSchema, Clone, Copy)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) enum Certainty {
     Certainly,
     Possibly,

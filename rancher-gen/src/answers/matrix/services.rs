@@ -10,7 +10,6 @@ use crate::answers::names;
 
 /// Open connections from some clients to one server.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub(crate) struct ByService {
     /// The names of services and endpoints, or `internet`.
     pub clients: Vec<String>,

@@ -8,7 +8,6 @@ use rancher_topology::reach::{Matrix, Opening, Owner, ReachEndpoint};
 use crate::answers::names::names;
 
 /// The open connections, without those for addresses that add nothing.
-#[non_exhaustive]
 pub(crate) struct Summary {
     /// The client, the server, the ports and the listeners.
     pub rows: Vec<[String; 4]>,

@@ -21,7 +21,6 @@ use crate::report::place::Position;
 /// The answer to "can FROM connect to TO?".
 #[derive(Serialize, JsonSchema)]
 #[schemars(title = "Reach")]
-#[non_exhaustive]
 pub(crate) struct Reached {
     /// The FROM argument.
     pub from: String,
@@ -47,7 +46,6 @@ pub(crate) struct Reached {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) enum Said {
     /// The connection is allowed.
     Admitted,
@@ -59,7 +57,6 @@ pub(crate) enum Said {
 
 /// Client and server pairs with the same answer.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub(crate) struct Group {
     /// The endpoints that open connections.
     pub clients: Vec<String>,
@@ -89,7 +86,6 @@ pub(crate) struct Group {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) enum Which {
     /// All pairs.
     All,
@@ -101,7 +97,6 @@ pub(crate) enum Which {
 
 /// A path from a client to a server.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub(crate) struct OneWay {
     /// `loopback`, `tunnels`, `tunnel-entry`, `overlay`, `published`, `direct`, `bridge`, `routed`, `balanced`.
     pub via: &'static str,
@@ -127,7 +122,6 @@ pub(crate) struct OneWay {
 /// One hop: a packet between two address translations.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub(crate) struct Packet {
     /// The step that starts this hop: `opens`, `masquerade`, `gateway`, `published port`, `tunnel out`, `tunnel in`,
     /// `load balancer`, `handed on`, `NAT gateway` or `overlay`.
@@ -166,7 +160,6 @@ pub(crate) struct Packet {
 
 /// A rule that allows a hop.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub(crate) struct By {
     /// A description of the rule.
     pub rule: String,
@@ -177,7 +170,6 @@ pub(crate) struct By {
 
 /// A suggested addition to the topology file.
 #[derive(Serialize, JsonSchema)]
-#[non_exhaustive]
 pub(crate) struct ToWrite {
     /// The section to add the line to.
     pub to: String,
@@ -235,7 +227,6 @@ pub(crate) fn port(word: &str) -> Result<Ports, InvalidQuestion> {
 
 /// The parts of each [`Group`] that the caller prints.
 #[derive(Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub(crate) enum Detail {
     Everything,
     /// Only the first of `ways`, and neither `clients` nor `servers`.

@@ -145,13 +145,14 @@ impl fmt::Display for DeploymentResult {
 
 impl Deployment {
     pub(super) fn of(topology: &Topology) -> Self {
-        let containers = topology.services.iter().filter(|service| service.is_container());
         let listeners = topology.load_balancers.iter().flat_map(|balancer| &balancer.listeners);
         Self {
             is_in_maintenance: listeners
                 .flat_map(|listener| &listener.rules)
                 .any(|rule| rule.settings.is_in_maintenance),
-            images: containers
+            images: topology
+                .services
+                .iter()
                 .filter_map(|service| Some((service.name.to_string(), service.image()?.to_owned())))
                 .collect(),
             ..Self::default()

@@ -24,7 +24,6 @@ pub(crate) struct Drill {
 }
 
 /// A service that has not behaved as the simulation predicts.
-#[non_exhaustive]
 pub(crate) struct Difference {
     /// True if it has failed unexpectedly, and false if it has survived unexpectedly.
     pub is_worse: bool,

@@ -5,7 +5,7 @@
 
 use std::fmt::Write as _;
 
-use rancher_topology::scalar::Name;
+use rancher_topology::scalar::{Mount, Name};
 use saphyr_parser::{Event, Parser};
 
 use crate::tree::digest;
@@ -34,21 +34,6 @@ impl Definitions {
 
     pub(super) fn into_text(self) -> String {
         self.text
-    }
-}
-
-/// An entry of `volumes` in the short syntax.
-pub(crate) struct Mount<'a> {
-    pub(crate) source: &'a str,
-    pub(crate) is_writable: bool,
-}
-
-impl<'a> Mount<'a> {
-    /// Returns `None` for an anonymous volume, which has no source.
-    pub(crate) fn of(entry: &'a str) -> Option<Self> {
-        let (source, rest) = entry.split_once(':')?;
-        let options = rest.split_once(':').map_or("", |(_, options)| options);
-        Some(Self { source, is_writable: !options.split(',').any(|option| option == "ro") })
     }
 }
 
@@ -122,10 +107,10 @@ fn facts_of_value(levels: &[Level], value: &str) -> Option<Vec<Fact>> {
         ["services", _, "image"] => vec![fact("image", value)],
         ["services", _, "logging", "driver"] => vec![fact("log-driver", value)],
         ["services", _, "volumes", "-"] => match Mount::of(value) {
-            Some(Mount { source, is_writable: true }) => {
+            Some(Mount { source, is_read_only: false, .. }) => {
                 vec![fact("mount", source), fact("writable", source)]
             }
-            Some(Mount { source, is_writable: false }) => vec![fact("mount", source)],
+            Some(Mount { source, is_read_only: true, .. }) => vec![fact("mount", source)],
             None => Vec::new(),
         },
         ["services", _, "volumes", "-", ..] => return None,

@@ -29,7 +29,6 @@ use rancher_topology::topology::{
 };
 
 use definitions::Definitions;
-pub(crate) use definitions::Mount;
 pub(crate) use dialect::Dialect;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
 pub(crate) use health::{period, probes};
@@ -55,7 +54,6 @@ pub(crate) struct Compose;
 
 /// The containers of one compose file on one node.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub(crate) struct Stack {
     /// The name used in units and compose projects: `person`, or the starter's name.
     pub name: String,

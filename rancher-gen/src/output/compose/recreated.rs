@@ -10,7 +10,6 @@ use crate::tree::Tree;
 
 /// Containers that are briefly interrupted on a group of nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub(crate) struct Recreated {
     /// The names of the containers.
     pub containers: Vec<String>,

@@ -16,7 +16,6 @@ use crate::template::{Piece, Raw};
 
 /// The order in which the containers of a stack start.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub(crate) struct Order {
     /// The script on the node that starts the containers that wait.
     pub script: String,

@@ -169,9 +169,9 @@ impl Output for Install {
         let started = by_starters.flat_map(|stack| &stack.instances);
         let own = || stacks.iter().filter(|stack| stack.startable);
         let containers = own().flat_map(|stack| {
-            stack.instances.iter().map(|one| {
-                let image = topology[topology[*one].service].image().unwrap_or_default();
-                format!("{} {} {image}", stack.name, topology.container_name(*one))
+            stack.instances.iter().filter_map(|one| {
+                let image = topology[topology[*one].service].image()?;
+                Some(format!("{} {} {image}", stack.name, topology.container_name(*one)))
             })
         });
         let secrets = own().flat_map(|stack| {

@@ -10,7 +10,6 @@ use super::rows::Subject;
 
 /// The latest answers of the nodes.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub(crate) struct Live {
     /// By the names of the container and the node. The state of any other instance is unknown.
     pub instances: BTreeMap<(String, String), Health>,
@@ -20,7 +19,6 @@ pub(crate) struct Live {
 
 /// The state of one container, host process or job.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub(crate) struct Health {
     /// `None` for a job that has not ended.
     pub is_healthy: Option<bool>,

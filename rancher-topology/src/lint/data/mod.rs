@@ -56,9 +56,8 @@ fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> 
         return None;
     }
     let written = &cx.document.services.get_index(id.position())?.1;
-    let all = cx.topology.service_ids().flat_map(|id| &cx.topology[id].volumes);
-    let mut taken: Vec<String> =
-        all.filter_map(|volume| Some(volume.split(':').next()?.to_owned())).collect();
+    let all = cx.topology.service_ids().flat_map(|id| cx.topology[id].mounts());
+    let mut taken: Vec<String> = all.map(|mount| mount.source.to_owned()).collect();
     let container = cx.topology.container_name(cx.topology.instances_of(id).next()?);
     let (mut mounts, mut steps, mut copies) = (BTreeSet::new(), Vec::new(), Vec::new());
     let (mut added, mut edits, mut has_folder) = (Vec::new(), Vec::new(), false);

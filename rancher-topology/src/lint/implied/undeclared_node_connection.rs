@@ -217,13 +217,10 @@ fn of_service(gaps: &Gaps<'_>, pool: PoolId, id: ServiceId, findings: &mut Findi
 
 /// Returns the connections that Docker opens for a service's image and logs.
 pub(super) fn connections(gaps: &Gaps<'_>, id: ServiceId) -> impl Iterator<Item = Connection> {
-    let service = &gaps.cx.topology[id];
-    let all = service
-        .image()
-        .and_then(registry)
-        .into_iter()
-        .chain(collectors(gaps, id))
-        .filter(|_| service.is_container());
+    // A host process has neither a registry nor a logging driver.
+    let image = gaps.cx.topology[id].image();
+    let all =
+        image.into_iter().flat_map(move |image| registry(image).into_iter().chain(collectors(gaps, id)));
     all.filter_map(|address| {
         gaps.servers.connections(&gaps.servers.host(&address)?, &address).into_iter().next()
     })

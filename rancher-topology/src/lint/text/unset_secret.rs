@@ -49,7 +49,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         }
         let secrets = service.options.secrets.iter().map(|file| file.path.as_str());
         let mounts = || {
-            let volumes = service.volumes.iter().filter_map(|volume| volume.split(':').nth(1));
+            let volumes = service.mounts().map(|mount| mount.target);
             let files = service.files.iter().map(|file| file.path.as_str());
             let certificate = service.certificate.iter().map(|own| own.folder.as_str());
             secrets.clone().chain(files).chain(volumes).chain(certificate)

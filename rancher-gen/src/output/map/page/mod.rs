@@ -61,7 +61,6 @@ enum Item {
 
 /// The state of `serve`.
 #[derive(Debug, Default, Serialize)]
-#[non_exhaustive]
 pub(crate) struct Served {
     /// The topology file, quoted for a shell.
     pub file: String,
