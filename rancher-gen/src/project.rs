@@ -7,11 +7,10 @@ use std::path::{Path, PathBuf};
 
 use rancher_topology::Topology;
 use rancher_topology::lint::Report;
-use rancher_topology::topology::{Build, Sources};
+use rancher_topology::topology::Sources;
 use rancher_topology::validate::validate_in;
 
 use crate::error::Error;
-use crate::exit::Exit;
 use crate::input;
 use crate::report::Source;
 
@@ -50,14 +49,14 @@ impl Project {
             return Err(Error::Topology(source, vec![broken]));
         }
         let folder = Path::new(".").join(path.parent().unwrap_or(Path::new("")));
-        Ok(Self { source, files: SourceFiles::new(folder, false) })
+        Ok(Self { source, files: SourceFiles::new(folder, true) })
     }
 
-    /// Makes a `source` outside the Git work tree, or else outside the file's folder, an error, without reading it.
-    /// Use this for changes that nobody has reviewed.
+    /// Also reads a `source` outside the Git work tree, or else outside the file's folder, which is an error otherwise.
+    /// Use this only for files that you have reviewed.
     #[must_use]
-    pub const fn refuse_outside_sources(mut self) -> Self {
-        self.files.refuses_outside = true;
+    pub const fn allow_outside_sources(mut self) -> Self {
+        self.files.refuses_outside = false;
         self
     }
 
@@ -100,25 +99,6 @@ impl SourceFiles {
         Self { folder, root, refuses_outside, paths: RefCell::default(), archives: RefCell::default() }
     }
 
-    /// Applies `--refuse-outside-sources` to the files that Docker would read.
-    pub(crate) fn check_builds(&self, topology: &Topology) -> Result<(), Error> {
-        let is_outside = |own: &Build| {
-            let dockerfile = Path::new(&own.context).join(&own.dockerfile);
-            Build::is_url(&own.context)
-                || self.is_outside(&own.context)
-                || self.is_outside(&dockerfile.to_string_lossy())
-        };
-        let mut services = topology.services.iter().filter(|_| self.refuses_outside);
-        let Some(service) = services.find(|own| own.build().is_some_and(is_outside)) else {
-            return Ok(());
-        };
-        let message = format!(
-            "the `build` of {} is outside the project, and `--refuse-outside-sources` is set",
-            service.name
-        );
-        Err(Error::said(Exit::Topology, message))
-    }
-
     /// Returns the files that a topology has asked for, whether or not they exist.
     pub(crate) fn take_paths(&self) -> BTreeSet<PathBuf> {
         self.paths.take()
@@ -146,7 +126,9 @@ impl Sources for SourceFiles {
     /// Reads up to one byte past the size limit.
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         if self.refuses_outside && self.is_outside(path) {
-            return Err(io::Error::other("it is outside the project, and `--refuse-outside-sources` is set"));
+            return Err(io::Error::other(
+                "it is outside the project. Copy it there, or add --allow-outside-sources",
+            ));
         }
         let path = self.folder.join(path);
         self.paths.borrow_mut().insert(path.clone());

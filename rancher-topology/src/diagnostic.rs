@@ -46,9 +46,11 @@ impl Span {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
-    /// The cluster cannot work as described, or the topology file is invalid.
+    /// The file is invalid, or the cluster would not work, lose data, leak something or get a false answer.
+    /// Nothing is rendered or deployed.
     Error,
-    /// The cluster works, but is unsafe or will break.
+    /// The cluster loses no data and leaks nothing unasked. It can be unavailable, fail loudly, or have a risk that the
+    /// file asks for.
     Warning,
     /// Worth knowing.
     Note,
@@ -231,6 +233,14 @@ impl Diagnostic {
     pub fn here(mut self, text: impl Into<String>) -> Self {
         if let Some(first) = self.labels.first_mut() {
             first.text = text.into();
+        }
+        self
+    }
+
+    /// Lowers the severity for a case of a lint that loses and exposes nothing.
+    pub(crate) fn warning_if(mut self, is_harmless: bool) -> Self {
+        if is_harmless {
+            self.severity = Severity::Warning;
         }
         self
     }

@@ -66,7 +66,7 @@ fn reach_explains_what_separates_two_services() {
 fn the_firewall_covers_the_bridges_but_never_the_network_of_the_nodes() {
     let text = TWO_PROJECTS.edited("existing: true", "existing: true, cidr: 10.0.1.0/24");
     let tree = rendered(&text).tree;
-    let rules = file(&tree, "nodes/n/iptables/rules.v4");
+    let rules = file(&tree, "nodes/n/iptables/chains.v4");
     assert!(
         rules.contains("-d 172.22.1.0/24 -j RANCHER-GEN-CTRS") && !rules.contains("-d 10.0.1.0/24"),
         "{rules}"

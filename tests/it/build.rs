@@ -124,11 +124,7 @@ fn only_deploy_looks_at_the_source() {
         ("show a.yaml", 0, "../absent"),
         ("plan a.yaml a.yaml", 0, "or of its source also updates app"),
         ("deploy a.yaml --ssh-config absent --image app=a:2", 2, "app has `build`"),
-        (
-            "deploy a.yaml --ssh-config absent --refuse-outside-sources",
-            3,
-            "`build` of app is outside the project",
-        ),
+        ("deploy a.yaml --ssh-config absent", 3, "`build` of app is outside the project"),
     ] {
         let ran = rancher_gen(folder.path(), &words.split(' ').collect::<Vec<_>>());
         assert_eq!(ran.code, Some(code), "{words}: {ran:?}");

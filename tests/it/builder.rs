@@ -9,7 +9,7 @@ use rancher_topology::builder::{Port, Target};
 use rancher_topology::document::{Host, read};
 use rancher_topology::prelude::*;
 
-use crate::support::examples::AS_WRITTEN;
+use crate::support::examples::{AS_WRITTEN, despite_errors};
 
 #[path = "../../examples/in-rust/main.rs"]
 #[allow(dead_code, reason = "the tests call its modules in place of `main`")]
@@ -17,9 +17,10 @@ mod in_rust;
 
 const THREE_SERVERS: &str = include_str!("../../examples/three-servers/topology.yaml");
 
-fn four_outputs(report: &Report) -> Tree {
+fn four_outputs(report: Report) -> Tree {
+    let report = despite_errors(report);
     let outputs = Selection::only(["compose", "iptables", "systemd", "terraform"]);
-    let rendered = render_report(report, &Templates::embedded(), &outputs).unwrap();
+    let rendered = render_report(&report, &Templates::embedded(), &outputs).unwrap();
     rendered.unwrap_or_else(|| panic!("{:?}", report.findings)).tree
 }
 
@@ -30,7 +31,7 @@ fn the_examples_render_the_same_bytes_as_their_files() -> Result<(), Box<dyn Err
         (in_rust::three_servers::cluster()?, THREE_SERVERS, 40),
     ] {
         let (of_rust, of_file) =
-            (four_outputs(&Validator::new().document(&built)), four_outputs(&validate(text)));
+            (four_outputs(Validator::new().document(&built)), four_outputs(validate(text)));
         assert!(of_file.len() >= least, "{}", of_file.len());
         assert_eq!(of_rust.len(), of_file.len());
         for (path, file) in of_file.iter() {

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use crate::support::cli::{Ran, rancher_gen, rancher_gen_fed};
 use crate::support::edit::Edit as _;
-use crate::support::examples::{AS_WRITTEN, HARDENED};
+use crate::support::examples::{ALLOW, AS_WRITTEN, HARDENED};
 use crate::support::fixtures::cli::folder;
 use crate::support::tree::on_disk;
 
@@ -59,8 +59,11 @@ fn an_edited_file_is_overwritten_only_with_force() {
     let file = folder.path().join("out/nodes/mgmt-host-1/compose.yaml");
     let rendered = fs::read_to_string(&file).unwrap();
     fs::write(&file, "mine\n").unwrap();
-    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("purpose: ssh", "purpose: shell"))
-        .unwrap();
+    fs::write(
+        folder.path().join("cluster.yaml"),
+        AS_WRITTEN.edited("purpose: ssh", "purpose: shell") + ALLOW,
+    )
+    .unwrap();
     let kept = render(folder.path(), &[]);
     assert_eq!(kept.code, Some(4));
     assert!(
@@ -70,7 +73,7 @@ fn an_edited_file_is_overwritten_only_with_force() {
     );
     assert!(kept.err.contains("--force"), "{}", kept.err);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine\n");
-    let rules = fs::read_to_string(folder.path().join("out/nodes/mgmt-host-1/iptables/rules.v4")).unwrap();
+    let rules = fs::read_to_string(folder.path().join("out/nodes/mgmt-host-1/iptables/chains.v4")).unwrap();
     assert!(rules.contains("\"ssh\"") && !rules.contains("\"shell\""), "all or nothing");
     assert_eq!(render(folder.path(), &["--force"]).code, Some(0));
     assert_eq!(fs::read_to_string(&file).unwrap(), rendered);
@@ -98,7 +101,8 @@ fn a_partial_render_keeps_the_other_files() {
 fn the_files_of_a_removed_node_are_deleted() {
     let folder = folder();
     render(folder.path(), &[]);
-    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("count: 3 ", "count: 1 ")).unwrap();
+    fs::write(folder.path().join("cluster.yaml"), AS_WRITTEN.edited("count: 3 ", "count: 1 ") + ALLOW)
+        .unwrap();
     assert_eq!(render(folder.path(), &[]).code, Some(0));
     let files = on_disk(&folder.path().join("out"));
     assert!(!files.keys().any(|path| path.contains("mgmt-host-2")), "{files:?}");
@@ -214,7 +218,7 @@ fn init_writes_a_clean_topology_and_never_overwrites() {
 #[test]
 fn a_closed_pipe_does_not_change_the_exit_code() {
     let folder = folder();
-    let changed = AS_WRITTEN.edited("port: 22/tcp", "port: 23/tcp");
+    let changed = AS_WRITTEN.edited("port: 22/tcp", "port: 23/tcp") + ALLOW;
     fs::write(folder.path().join("changed.yaml"), changed).unwrap();
     let without_reader = |args: &[&str]| {
         let mut child = Command::new(env!("CARGO_BIN_EXE_rancher-gen"))
@@ -280,7 +284,7 @@ fn a_diff_for_many_new_nodes_has_a_short_summary() {
     std::fs::write(&file, std::fs::read_to_string(&file).unwrap().edited("count: 3", "count: 12")).unwrap();
     let diff = run(&["render", "web.yaml", "--out", "out", "--diff"]);
     for line in
-        ["add     all files of 9 nodes\n", "change  nodes/*/iptables/rules.v4 of web-1, web-2, web-3\n"]
+        ["add     all files of 9 nodes\n", "change  nodes/*/iptables/chains.v4 of web-1, web-2, web-3\n"]
     {
         assert!(diff.err.contains(line), "{}", diff.err);
     }

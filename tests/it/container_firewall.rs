@@ -74,7 +74,7 @@ fn the_internet_has_neither_nodes_nor_metadata_nor_private_addresses() {
         let answer = project.run(&format!("reach t.yaml web {address} --port 443"));
         assert!(answer.starts_with("no"), "{address}\n{answer}");
     }
-    let rules = project.render().of_node("shop-1/iptables/rules.v4");
+    let rules = project.render().of_node("shop-1/iptables/chains.v4");
     for network in ["169.254.0.0/16", "168.63.129.16/32", "203.0.113.17/32"] {
         assert_says(&rules, &format!("-A RANCHER-GEN-OUTSIDE -d {network} -g RANCHER-GEN-UNDECLARED"));
     }
@@ -190,6 +190,6 @@ fn the_plan_names_the_side_effects_of_an_edit() {
 
 #[test]
 fn a_node_behind_a_nat_reaches_its_own_proxy_at_the_public_address() {
-    let rules = Project::new(&shop("enforce")).render().of_node("shop-1/iptables/rules.v4");
+    let rules = Project::new(&shop("enforce")).render().of_node("shop-1/iptables/chains.v4");
     assert_says(&rules, "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"sites\" -j RETURN");
 }

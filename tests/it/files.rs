@@ -131,10 +131,14 @@ impl Runner {
         assert!(!printed.contains(Self::MARK), "{command}: {printed}");
         (ran.code.unwrap(), printed)
     }
+
+    fn run_trusting(&self, command: &str) -> (i32, String) {
+        self.run(&format!("{command} --allow-outside-sources"))
+    }
 }
 
 #[test]
-fn a_source_outside_the_project_is_a_warning() {
+fn a_source_outside_the_project_is_read_only_with_an_option() {
     let runner = Runner::new();
     let absolute = |path: &str| runner.path(path).display().to_string();
     let outside = [
@@ -149,7 +153,8 @@ fn a_source_outside_the_project_is_a_warning() {
     for (sources, is_outside) in [(&outside[..], true), (&inside, false)] {
         for source in sources {
             runner.write("t.yaml", source, "");
-            let (code, printed) = runner.run("validate t.yaml");
+            assert_eq!(runner.run("validate t.yaml").0, if is_outside { 3 } else { 0 }, "{source}");
+            let (code, printed) = runner.run_trusting("validate t.yaml");
             assert_eq!(
                 (code, printed.contains("warning[source-outside]")),
                 (0, is_outside),
@@ -158,28 +163,28 @@ fn a_source_outside_the_project_is_a_warning() {
         }
     }
     fs::remove_dir_all(runner.path("project/.git")).unwrap();
-    assert!(runner.run("validate t.yaml").1.contains("source-outside"));
+    assert!(runner.run_trusting("validate t.yaml").1.contains("source-outside"));
 }
 
 #[test]
-fn allow_accepts_an_outside_source_unless_the_caller_refuses_it() {
+fn allow_alone_does_not_accept_an_outside_source() {
     let runner = Runner::new();
     runner.write("t.yaml", "out", "allow: {source-outside: shared with another team}\n");
     runner.write("old.yaml", "in", "");
     for command in ["validate t.yaml --fix", "validate t.yaml"] {
-        let printed = runner.run(command).1;
+        let printed = runner.run_trusting(command).1;
         assert!(printed.contains("; 2 allowed") && !printed.contains("unused-allow"), "{printed}");
     }
     for command in
         ["validate t.yaml", "render t.yaml --out r", "diff t.yaml old.yaml", "plan old.yaml t.yaml"]
     {
-        let (code, printed) = runner.run(&format!("{command} --refuse-outside-sources"));
+        let (code, printed) = runner.run(command);
         assert!(code == 3 && printed.contains("it is outside the project"), "{command}: {printed}");
     }
     assert_eq!(runner.run("validate old.yaml --refuse-outside-sources").0, 0);
     // The answer does not tell whether a file exists.
     runner.write("t.yaml", "up/missing", "");
-    assert!(runner.run("validate t.yaml --refuse-outside-sources").1.contains("it is outside the project"));
+    assert!(runner.run("validate t.yaml").1.contains("it is outside the project"));
     runner.write("t.yaml", "in", "allow: {source-outside: no longer needed}\n");
     assert!(runner.run("validate t.yaml").1.contains("unused-allow"));
 }
@@ -191,17 +196,17 @@ fn text_from_outside_the_project_is_rendered_but_never_printed() {
     runner.write("t.yaml", "out", "");
     runner.write("public.yaml", "in", "");
     fs::write(runner.path("project/deploy/none.yaml"), SHOP.split("services:").next().unwrap()).unwrap();
-    assert!(runner.run("render public.yaml --out r --diff").1.contains("+for-all"));
-    assert!(runner.run("render t.yaml --out r --diff").1.contains("is not shown"));
-    assert_eq!(runner.run("render t.yaml --out r").0, 0);
+    assert!(runner.run_trusting("render public.yaml --out r --diff").1.contains("+for-all"));
+    assert!(runner.run_trusting("render t.yaml --out r --diff").1.contains("is not shown"));
+    assert_eq!(runner.run_trusting("render t.yaml --out r").0, 0);
     let rendered = fs::read_to_string(runner.path("project/deploy/r/nodes/n-1/files/a/etc/a.conf"));
     assert_eq!(rendered.unwrap(), Runner::MARK);
     for command in ["show t.yaml", "diff t.yaml public.yaml --format json", "plan r public.yaml"] {
-        runner.run(command);
+        runner.run_trusting(command);
     }
     let as_old_side = || {
         for new in ["public", "none"] {
-            assert_eq!(runner.run(&format!("render {new}.yaml --out r --diff")).0, 1);
+            assert_eq!(runner.run_trusting(&format!("render {new}.yaml --out r --diff")).0, 1);
         }
     };
     // A folder from 0.1.1 has only the copy of its topology.
@@ -218,17 +223,17 @@ fn text_from_outside_the_project_is_rendered_but_never_printed() {
     }
     as_old_side();
     fs::write(&manifest, &written).unwrap();
-    assert_eq!(runner.run("render t.yaml --out r").0, 0);
+    assert_eq!(runner.run_trusting("render t.yaml --out r").0, 0);
     // The manifest still knows after a partial render, and without the link.
     fs::write(&manifest, written).unwrap();
     fs::remove_file(runner.path("project/deploy/out")).unwrap();
-    assert_eq!(runner.run("render public.yaml --out r --only docs").0, 0);
+    assert_eq!(runner.run_trusting("render public.yaml --out r --only docs").0, 0);
     as_old_side();
 
     fs::write(runner.path("private"), format!("${{{{ members {} }}}}", Runner::MARK)).unwrap();
     runner.write("t.yaml", "../../private", "");
     for format in ["human", "json", "sarif", "github"] {
-        assert_eq!(runner.run(&format!("validate t.yaml --format {format}")).0, 3);
+        assert_eq!(runner.run_trusting(&format!("validate t.yaml --format {format}")).0, 3);
     }
 }
 
@@ -240,13 +245,13 @@ fn the_name_of_a_secret_from_outside_the_project_is_never_printed() {
     runner.write("t.yaml", "out", "");
     runner.write("public.yaml", "in", "");
     for (old, new) in [("public", "t"), ("t", "public")] {
-        assert_eq!(runner.run(&format!("render {old}.yaml --out r")).0, 0);
+        assert_eq!(runner.run_trusting(&format!("render {old}.yaml --out r")).0, 0);
         for command in ["render NEW --out r --diff", "plan r NEW", "plan r NEW --format json", "show NEW"] {
-            let printed = runner.run(&command.replace("NEW", &format!("{new}.yaml"))).1;
+            let printed = runner.run_trusting(&command.replace("NEW", &format!("{new}.yaml"))).1;
             assert!(!printed.contains("HIDDEN"), "{command}: {printed}");
         }
     }
-    assert!(runner.run("plan public.yaml t.yaml").1.contains("NAMED_IN_A_FILE_OUTSIDE_THE_PROJECT"));
+    assert!(runner.run_trusting("plan public.yaml t.yaml").1.contains("NAMED_IN_A_FILE_OUTSIDE_THE_PROJECT"));
 }
 
 #[test]

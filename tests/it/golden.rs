@@ -9,12 +9,13 @@ use std::path::{Path, PathBuf};
 
 use rancher_gen::tree::OWN_FOLDER;
 
-use crate::support::cli::rancher_gen;
-use crate::support::examples::top;
+use crate::support::cli::{rancher_gen, rancher_gen_fed};
+use crate::support::examples::{ALLOW, AS_WRITTEN, top};
 
 /// The folder of the expected files, and the arguments of `render`. Paths are relative to `examples`.
+/// The standard input is the wiki's cluster, with the `allow` for its errors.
 const EXAMPLES: [(&str, &[&str]); 14] = [
-    ("rancher-1-ha-aws/rendered/as-written", &["rancher-1-ha-aws/as-written.yaml"]),
+    ("rancher-1-ha-aws/rendered/as-written", &["-"]),
     ("rancher-1-ha-aws/rendered/hardened", &["rancher-1-ha-aws/hardened.yaml"]),
     ("rendered/init", &["../templates/init/topology.yaml"]),
     ("rendered/patroni", &["patroni/topology.yaml"]),
@@ -77,8 +78,12 @@ fn render_all(examples: &Path) -> BTreeMap<PathBuf, Entry> {
     let (mut all, mut first_copies) = (BTreeMap::new(), HashMap::new());
     for (folder, arguments) in EXAMPLES {
         let target = out.path().join(folder);
-        let ran =
-            rancher_gen(examples, &[&["render", "--out", target.to_str().unwrap()], arguments].concat());
+        let words = [&["render", "--out", target.to_str().unwrap()], arguments].concat();
+        let ran = if arguments == ["-"] {
+            rancher_gen_fed(examples, &words, &[AS_WRITTEN, ALLOW].concat())
+        } else {
+            rancher_gen(examples, &words)
+        };
         assert_eq!(ran.code, Some(0), "{}", ran.err);
         for (path, file) in read(out.path(), folder.as_ref()) {
             if folder != COMPLETE && GENERIC.iter().any(|name| path.ends_with(name)) {

@@ -42,7 +42,7 @@ fn the_firewall_lets_pods_reach_their_node_and_closes_their_networks() {
         let tree =
             rendered(&edited(PLAIN, &[("  servers: server", &format!("  servers: server\n  cni: {cni}"))]))
                 .tree;
-        let rules = file(&tree, "nodes/agent-1/iptables/rules.v4");
+        let rules = file(&tree, "nodes/agent-1/iptables/chains.v4");
         let exempt = || {
             rules
                 .lines()

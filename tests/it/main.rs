@@ -98,6 +98,7 @@ mod released;
 mod rented_servers;
 mod routed;
 mod rule_sets;
+mod safe_defaults;
 mod secrets;
 mod shared_account;
 mod simulate;

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
 use crate::support::edit::Edit as _;
-use crate::support::examples::top;
+use crate::support::examples::{despite_errors, top};
 use crate::support::fixtures::map::{EXAMPLES, SITES, many};
 use crate::support::markup::{between, row, texts};
 
@@ -24,7 +24,10 @@ const RANCHER_1: &str = include_str!("../../examples/rancher-1-ha-aws/as-written
 
 fn rendered(text: &str, only: &[&'static str]) -> [String; 2] {
     let selection = Selection { only: only.to_vec(), node: None };
-    let tree = render_report(&validate(text), &Templates::embedded(), &selection).unwrap().unwrap().tree;
+    let tree = render_report(&despite_errors(validate(text)), &Templates::embedded(), &selection)
+        .unwrap()
+        .unwrap()
+        .tree;
     ["docs/index.html", "docs/map.svg"].map(|path| tree.get(path).unwrap().contents.to_string())
 }
 
@@ -73,7 +76,7 @@ fn assert_complete(name: &str, page: &str) {
 #[test]
 fn the_examples_hold_their_answers() {
     for example in EXAMPLES {
-        let report = Project::open(top().join(example)).unwrap().validate(None);
+        let report = despite_errors(Project::open(top().join(example)).unwrap().validate(None));
         let rendered =
             render_report(&report, &Templates::embedded(), &Selection::only(["docs"])).unwrap().unwrap();
         assert_complete(example, &rendered.tree.get("docs/index.html").unwrap().contents);

@@ -206,7 +206,7 @@ fn the_complete_rules_are_the_partial_ones_with_a_jump_and_without_sets() {
     let tree = only(&with_partners(&addresses, "app:7000"), &["iptables"]).tree;
     let comment = Regex::new(r#" -m comment --comment "[^"]*""#).unwrap();
     for family in [4, 6] {
-        let partial = file(&tree, &format!("nodes/a/iptables/rules.v{family}"));
+        let partial = file(&tree, &format!("nodes/a/iptables/chains.v{family}"));
         let complete = file(&tree, &format!("nodes/a/iptables/complete/rules.v{family}"));
         assert!(partial.starts_with("# PARTIAL: by itself, this file filters nothing."), "{partial}");
         let [partial, complete] = [partial, complete].map(|text| comment.replace_all(text, ""));
@@ -275,7 +275,7 @@ fn the_readme_knows_each_file_and_its_generic_scripts_are_the_same_everywhere() 
 }
 
 #[test]
-fn a_part_of_the_outputs_describes_itself_and_leaves_the_readme_of_a_larger_folder() {
+fn a_part_of_the_outputs_describes_itself_and_keeps_a_larger_folder_whole() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("club.yaml"), format!("{HEAD}{WEB}")).unwrap();
     let render = |options: &str| {
@@ -313,11 +313,11 @@ fn deploy_has_the_same_folders_as_a_complete_render() {
 #[test]
 fn the_weak_points_of_the_handbook_start_with_the_findings() {
     let folder = tempfile::tempdir().unwrap();
-    let services = "services:\n  web: {image: 'example/web:latest', publish: '8080:80'}\n  api: {image: 'example/api:1.0', publish: '8080:80', quorum: majority}\n";
+    let services = "services:\n  web: {image: 'example/web:latest', publish: '8080:80'}\n  api: {image: 'example/api:1.0', publish: '8081:80', quorum: majority}\n";
     fs::write(folder.path().join("club.yaml"), format!("{HEAD}{services}")).unwrap();
     rancher_gen(folder.path(), &["render", "club.yaml", "--only", "docs", "--out", "out"]);
     let page = fs::read_to_string(folder.path().join("out/docs/README.md")).unwrap();
     let weak_points = page.split_once("## Weak points\n\n").unwrap().1;
-    assert!(weak_points.starts_with("- **Error** `port-conflict`: port 8080/tcp of "), "{weak_points}");
+    assert!(weak_points.starts_with("- Warning `"), "{weak_points}");
     assert_says(weak_points, "- Warning `quorum-without-redundancy`: the quorum of api has two members.");
 }

@@ -70,7 +70,7 @@ fn a_pool_without_an_engine_gets_nothing_of_docker() {
                 .any(|name| path.as_str().contains(name));
             let whole = format!("{path}\n{}", file.contents).to_lowercase();
             assert!(is_shared || !whole.contains("docker") && !whole.contains("172.17."), "{whole}");
-            let is_read = ["/rules.v", "docs/"].iter().any(|name| path.as_str().contains(name));
+            let is_read = ["/rules.v", "/chains.v", "docs/"].iter().any(|name| path.as_str().contains(name));
             // `container-type` is a property of the page's style sheet.
             assert!(!is_read || !whole.replace("container-type", "").contains("container"), "{whole}");
         }

@@ -10,8 +10,8 @@ use rancher_topology::validate::sets;
 pub(crate) fn page() -> String {
     let mut out = String::from(
         "# Findings\n\nThe checks that `rancher-gen validate` runs. `rancher-gen explain ID` describes one in the \
-         terminal.\n\nAn **error** means that the cluster cannot work as described. A **warning** means that it works, but \
-         is unsafe or will break. A **note** is information. To accept a finding, add `allow: {ID: the reason}` to the \
+         terminal.\n\nAn **error** means that the cluster would not work, lose data, leak something or get a false answer, \
+         and nothing is rendered. A **warning** is about an outage, a loud failure, or a risk that the file asks for. A **note** is information. To accept a finding, add `allow: {ID: the reason}` to the \
          item concerned, or at the top level for the whole topology.\n\n| id | severity | family | problem |\n\
          | --- | --- | --- | --- |\n",
     );

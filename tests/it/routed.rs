@@ -133,7 +133,7 @@ fn host_with_fresh_docker_rules_has_no_drift() {
         let text = topology(engine);
         fs::write(folder.path().join("lab.yaml"), &text).unwrap();
         let own = rendered(&text);
-        let own = printed(file(&own.tree, "nodes/app/iptables/rules.v4"));
+        let own = printed(file(&own.tree, "nodes/app/iptables/chains.v4"));
         fs::write(folder.path().join("live.txt"), format!("{own}{rules}")).unwrap();
         let known = ["audit", "lab.yaml", "live.txt", "--node", "app", "--interfaces", "addresses.txt"];
         let ran = rancher_gen(folder.path(), &known);

@@ -32,9 +32,9 @@ s.sendto(bytes(24), ('10.0.1.10', 0))";
             |line: &str, input: &str| feed(node.command("sh").env("PATH", &path).args(["-ec", line]), input);
         shell(
             "iptables-restore; iptables -t mangle -A PREROUTING -j RANCHER-GEN",
-            file(&tree, "nodes/edge-1/iptables/rules.v4"),
+            file(&tree, "nodes/edge-1/iptables/chains.v4"),
         );
-        assert_eq!(shell("ip6tables-restore 2>&1", file(&tree, "nodes/edge-1/iptables/rules.v6")), "");
+        assert_eq!(shell("ip6tables-restore 2>&1", file(&tree, "nodes/edge-1/iptables/chains.v6")), "");
         for (source, protocol, comment) in [
             ("10.0.2.10", "112", "edge"),
             ("10.0.1.99", "50", "gateway"),

@@ -46,9 +46,7 @@ fn both_back_ends_load_the_rules_of_every_node() {
             if path.contains("/node-") && !path.contains("/node-1/") {
                 continue;
             }
-            for (_, program) in
-                RESTORE.iter().filter(|(family, _)| path.ends_with(&format!("rules.{family}")))
-            {
+            for (_, program) in RESTORE.iter().filter(|(family, _)| path.ends_with(&format!(".{family}"))) {
                 feed(namespace.command(program).args(["--test", "--noflush"]), &rules.contents);
                 feed(namespace.command(program).arg("--noflush"), &rules.contents);
                 files += 1;
@@ -72,10 +70,10 @@ fn five_thousand_nodes_become_one_complete_set() {
     for (family, program) in RESTORE {
         feed(
             namespace.command(program).arg("--noflush"),
-            file(&tree.tree, &format!("nodes/node-5000/iptables/rules.{family}")),
+            file(&tree.tree, &format!("nodes/node-5000/iptables/chains.{family}")),
         );
     }
-    let rules = file(&tree.tree, "nodes/node-5000/iptables/rules.v4");
+    let rules = file(&tree.tree, "nodes/node-5000/iptables/chains.v4");
     assert_eq!(rules.matches("--match-set rgen-members src").count(), 2, "{rules}");
     let asked = |address: &str| {
         namespace.command("ipset").args(["-q", "test", "rgen-members", address]).status().unwrap().success()
@@ -173,7 +171,7 @@ fn a_purpose_with_special_characters_round_trips() {
     let namespace = Namespace::new("purposes");
     load_sets(&namespace, &tree);
     for (family, program) in RESTORE {
-        let rules = file(&tree.tree, &format!("nodes/node-1/iptables/rules.{family}"));
+        let rules = file(&tree.tree, &format!("nodes/node-1/iptables/chains.{family}"));
         feed(namespace.command(program).arg("--test"), rules);
         feed(namespace.command(program).arg("--noflush"), rules);
         let saved = run(namespace.command(&program.replace("restore", "save")).args(["-t", "mangle"]));

@@ -79,7 +79,7 @@ impl Host {
                         create rancher-gen-probes hash:ip timeout 60\n";
             feed(self.namespace.command("ipset").arg("restore"), sets);
         }
-        for (family, rules) in [(Family::V4, "rules.v4"), (Family::V6, "rules.v6")] {
+        for (family, rules) in [(Family::V4, "chains.v4"), (Family::V6, "chains.v6")] {
             let path = format!("nodes/{}/iptables/{rules}", topology[node].name);
             feed(self.program(family, "-restore").arg("--noflush"), file(&tree, &path));
             self.rule(family, "-t mangle -I PREROUTING 1 -j RANCHER-GEN");

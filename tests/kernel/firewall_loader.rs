@@ -296,8 +296,8 @@ fn a_failed_load_restores_the_previous_rules() {
         let before = lab.loaded();
         // The IPv6 rules fail after the sets and the IPv4 rules have been loaded.
         lab.render(&with_peers(30));
-        let rules = fs::read_to_string(lab.rendered("rules.v6")).unwrap();
-        fs::write(lab.rendered("rules.v6"), rules.edited("-j DROP", "-j NO-SUCH-CHAIN")).unwrap();
+        let rules = fs::read_to_string(lab.rendered("chains.v6")).unwrap();
+        fs::write(lab.rendered("chains.v6"), rules.edited("-j DROP", "-j NO-SUCH-CHAIN")).unwrap();
         for words in [&["load"][..], &["load", "--way-back", "60"], &["start"]] {
             let messages = lab.refused(words);
             assert!(messages.contains("restoring the previous rules"), "{messages}");
@@ -341,7 +341,7 @@ fn check_finds_invalid_rules_and_changes_nothing() {
         let before = lab.loaded();
         lab.done(&["check"]);
         assert_eq!(lab.loaded(), before);
-        let rules = lab.rendered("rules.v4");
+        let rules = lab.rendered("chains.v4");
         let text = fs::read_to_string(&rules).unwrap();
         fs::write(&rules, text.edited("--dport", "--dprt")).unwrap();
         lab.refused(&["check"]);

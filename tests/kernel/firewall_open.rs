@@ -190,7 +190,7 @@ fn open_ends_with_the_next_load_and_is_never_a_rollback_target() {
         assert!(!lab.state().join("notice").exists());
 
         // Neither invalid rules nor another node's folder open anything.
-        let rules = lab.rendered("rules.v4");
+        let rules = lab.rendered("chains.v4");
         let text = std::fs::read_to_string(&rules).unwrap();
         std::fs::write(&rules, text.edited("--dport", "--dprt")).unwrap();
         assert!(lab.refused(&["open"]).contains("could not be added"));

@@ -50,7 +50,7 @@ impl Node {
         net.cable("lan7", switch, name);
         switch.ip(&format!("link set {name} master lan"));
         net.address("lan7", &format!("10.99.0.{number}/23"));
-        feed(&mut net.command("iptables-restore"), &project.of_node(&format!("{name}/iptables/rules.v4")));
+        feed(&mut net.command("iptables-restore"), &project.of_node(&format!("{name}/iptables/chains.v4")));
         run(net.command("iptables").args(["-t", "mangle", "-A", "PREROUTING", "-j", "RANCHER-GEN"]));
         Self { net, folder: project.0.path().join("r/nodes").join(name), path }
     }

@@ -30,7 +30,7 @@ fn load_firewall(project: &Project, node: &str, net: &Namespace) {
     for (program, file) in [("iptables", "v4"), ("ip6tables", "v6")] {
         feed(
             &mut net.command(&format!("{program}-restore")),
-            &project.of_node(&format!("{node}/iptables/rules.{file}")),
+            &project.of_node(&format!("{node}/iptables/chains.{file}")),
         );
         run(net.command(program).args(["-t", "mangle", "-A", "PREROUTING", "-j", "RANCHER-GEN"]));
     }

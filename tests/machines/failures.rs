@@ -82,7 +82,7 @@ fn locks_the_operator_out(shop: &mut Shop) {
     let before = shop.started("n-1", "cache");
     shop.fails("", "n-1 does not answer with its new firewall, so the earlier rules are back");
     assert_eq!(shop.started("n-1", "cache"), before);
-    assert!(!shop.cluster.run("n-2", "cat /etc/rancher-gen/iptables/rules.v4").contains("10.50.1.99"));
+    assert!(!shop.cluster.run("n-2", "cat /etc/rancher-gen/iptables/chains.v4").contains("10.50.1.99"));
     shop.topology = good;
     shop.deploy("");
 }

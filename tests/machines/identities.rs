@@ -72,7 +72,10 @@ fn a_rebuilt_image_is_a_version_that_rolls_back() {
     build(&cluster, &NODES, "bad");
     let opened =
         topology.edited("inbound: [", "inbound: [{port: 4242/tcp, from: 10.50.1.70/32, purpose: test}, ");
-    let printed = cluster.deploy_fails(&opened, "--rollback-on-failure --secrets new.env", "was rolled back");
+    cluster.deploy_fails(&opened, "--secrets new.env", "--accept stale-checkout");
+    assert_eq!(versions(&cluster), "two two; one two");
+    let options = "--rollback-on-failure --secrets new.env --accept stale-checkout";
+    let printed = cluster.deploy_fails(&opened, options, "was rolled back");
     for part in [
         "checkout lacks the last deployed commit",
         "the work of the job migrate on n-2",
@@ -90,7 +93,11 @@ fn a_rebuilt_image_is_a_version_that_rolls_back() {
     let status = cluster.ends_with(0, "status");
     assert_says(&status, "last deployment: 4 (a rollback, done) by");
     assert_says(&status, "the secret KEY has different values: one on n-1, another on n-2");
-    assert_says(&cluster.deploy(&topology, "--secrets old.env"), "KEY goes back to a value");
+    cluster.deploy_fails(&topology, "--secrets old.env", "--accept old-secret");
+    assert_says(
+        &cluster.deploy(&topology, "--secrets old.env --accept old-secret"),
+        "KEY goes back to a value",
+    );
     cluster.ends_with(0, "rollback --to 1 --yes");
     assert_eq!(versions(&cluster), "one one; one two bad");
     assert_says(&cluster.deploy(&topology, ""), "nothing to do");

@@ -107,7 +107,7 @@ fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
         .edited("publish:", "placement: app, publish:")
         .edited("unit:", "placement: app\n    unit:");
     let mut cluster = node_with("iptables", &topology);
-    cluster.run(NODE, &in_folder(&format!("grep match-set iptables/rules.v4\n{SERVERS}")));
+    cluster.run(NODE, &in_folder(&format!("grep match-set iptables/chains.v4\n{SERVERS}")));
     cluster.stranger.address("eth0", "2001:db8::50/64");
     let add_ipv6 = |cluster: &Cluster| cluster.machines[NODE].network.address("eth0", "2001:db8::17/64");
     add_ipv6(&cluster);

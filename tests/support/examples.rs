@@ -5,9 +5,12 @@ use std::path::{Path, PathBuf};
 use rancher_gen::output::{Rendered, Selection, built_in, render_report};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::Tree;
-use rancher_topology::{Topology, load, validate};
+use rancher_topology::lint::Report;
+use rancher_topology::{Severity, Topology, load, validate};
 
 pub const AS_WRITTEN: &str = include_str!("../../examples/rancher-1-ha-aws/as-written.yaml");
+/// Accepts the errors of [`AS_WRITTEN`], if it is appended.
+pub const ALLOW: &str = include_str!("../../examples/rancher-1-ha-aws/allow.yaml");
 pub const HARDENED: &str = include_str!("../../examples/rancher-1-ha-aws/hardened.yaml");
 
 /// Returns `examples/web-aws` as one text, with the contents of its source file.
@@ -45,8 +48,26 @@ pub fn terraform_tree(text: &str) -> Tree {
 
 #[track_caller]
 pub fn rendered_part(text: &str, selection: &Selection) -> Rendered {
-    let rendered = render_report(&validate(text), &Templates::embedded(), selection).unwrap();
+    let rendered = render_report(&despite_errors(validate(text)), &Templates::embedded(), selection).unwrap();
     rendered.unwrap_or_else(|| panic!("{:?}", topology(text)))
+}
+
+/// Lowers the errors to warnings. The output for an unsafe file is tested too, because `allow` can accept it.
+pub fn despite_errors(mut report: Report) -> Report {
+    for finding in &mut report.findings {
+        finding.severity = finding.severity.max(Severity::Warning);
+    }
+    report
+}
+
+/// Returns an example's file, or for the wiki's cluster a copy in `folder` that accepts its errors.
+pub fn renderable(file: &Path, folder: &Path) -> PathBuf {
+    if !file.ends_with("as-written.yaml") {
+        return file.to_owned();
+    }
+    let copy = folder.join("accepted.yaml");
+    std::fs::write(&copy, std::fs::read_to_string(file).unwrap() + ALLOW).unwrap();
+    copy
 }
 
 /// The contents of a file of the tree.

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
 use crate::support::edit::Edit as _;
-use crate::support::examples::top;
+use crate::support::examples::{renderable, top};
 use crate::support::fixtures::audit;
 use crate::support::fixtures::open_ports::plain;
 use crate::support::fixtures::released::{SMALL, assert_keeps_shape, shape};
@@ -55,6 +55,14 @@ impl Release {
 
     fn path(&self, name: &str) -> PathBuf {
         installed("released").join(self.folder()).join(name)
+    }
+
+    /// Returns each example in a form that renders, with an empty folder.
+    fn renderable_files(&self) -> impl Iterator<Item = (String, tempfile::TempDir)> {
+        self.files().map(|file| {
+            let folder = tempfile::tempdir().unwrap();
+            (renderable(Path::new(&file), folder.path()).to_str().unwrap().to_owned(), folder)
+        })
     }
 
     fn files(&self) -> impl Iterator<Item = String> {
@@ -171,8 +179,7 @@ fn files_of_0_1_6_keep_their_host_ports_and_the_definitions_of_their_containers(
 #[test]
 fn files_of_0_1_6_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
-    for file in V0_1_6.files() {
-        let folder = tempfile::tempdir().unwrap();
+    for (file, folder) in V0_1_6.renderable_files() {
         V0_1_6.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
         rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
@@ -225,8 +232,7 @@ fn without_images_and_ports(definitions: &str) -> String {
 fn assert_keeps_definitions(release: &Release) {
     let sites = top().join("tests/released/0.1.3/sites.yaml").to_str().unwrap().to_owned();
     let mut compared = 0;
-    for file in release.files().chain([sites]) {
-        let folder = tempfile::tempdir().unwrap();
+    for (file, folder) in release.renderable_files().chain([(sites, tempfile::tempdir().unwrap())]) {
         release.run(folder.path(), &["render", &file, "--out", "released"]);
         let now = rancher_gen(folder.path(), &["render", &file, "--out", "now"]);
         assert_eq!(now.code, Some(0), "{}", now.err);
@@ -415,8 +421,7 @@ fn a_tree_of_0_1_6_is_updated_without_force() {
 }
 
 fn assert_trees_are_updated(release: &Release) {
-    for file in release.files() {
-        let folder = tempfile::tempdir().unwrap();
+    for (file, folder) in release.renderable_files() {
         let render = ["render", &file, "--out", "out"];
         release.run(folder.path(), &render);
         let own = folder.path().join("out/terraform/backend.tf");

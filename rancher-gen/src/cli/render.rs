@@ -43,7 +43,7 @@ pub(super) struct Args {
     /// The output folder
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Render only these outputs, and the files that they refer to
+    /// Render only these outputs, the files that they refer to, and the outputs that the folder has already
     #[arg(long, value_name = "OUTPUT", value_delimiter = ',', value_parser = outputs())]
     only: Vec<String>,
     /// Render only this node's folder, including the files that nodes normally share
@@ -58,7 +58,7 @@ pub(super) struct Args {
     /// Overwrite files that were edited or that rancher-gen did not create
     #[arg(long, conflicts_with = "check")]
     force: bool,
-    /// Write nothing and exit 1 if there are findings of this severity or higher
+    /// Write nothing and exit 1 also for findings of this severity or higher. An error always does that
     #[arg(long, value_name = "SEVERITY")]
     deny: Option<Deny>,
     /// A folder of templates that override the built-in ones
@@ -93,14 +93,18 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         return Err(Failure::Topology(source, report.findings));
     };
     environment::check_folder(&args.out, args.input.environment())?;
-    // Only a part of the outputs has to fit what the folder has already.
-    let nodes = args.node.as_ref().map_or_else(|| "nodes/".to_owned(), |name| format!("nodes/{name}/"));
+    let nodes = args.node.as_ref().map_or_default(|name| format!("nodes/{name}/"));
+    // A render of all outputs needs no look at the folder.
     let present =
         if args.only.is_empty() { BTreeSet::new() } else { tree::outputs_below(&args.out, &nodes)? };
     let selection = selection(args, topology, &present)?;
-    if args.deny.is_some_and(|deny| deny.refuses(&report)) {
+    if args.deny.unwrap_or(Deny::Error).refuses(&report) {
         super::tell(&report::human_report(&source, &report, true));
-        super::tell("nothing was written: --deny rejects these findings\n");
+        super::tell(if report.worst() == Some(Severity::Error) {
+            "nothing was written: fix each error, or accept it with `allow: {ID: REASON}`\n"
+        } else {
+            "nothing was written: --deny rejects these findings\n"
+        });
         return Ok(Exit::No);
     }
     super::tell(&report::human_summary(&source, &report, true));
@@ -111,7 +115,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if tree.is_empty() && selection.node.is_some() {
         return Err(Failure::said(Exit::Usage, "the selected outputs have no per-node files"));
     }
-    // Beside the files of other outputs, the READMEs stay as they are.
+    // Beside the files of another tool's outputs, the READMEs stay as they are.
     let has_readmes = present.iter().all(|name| name == output::README_OUTPUT || selection.has(name));
     if has_readmes {
         output::add_readmes(topology, &templates, &mut tree)?;
@@ -119,7 +123,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let scope = |path: &str, entry: &Entry| {
         let is_selected =
             if entry.output == output::README_OUTPUT { has_readmes } else { selection.has(&entry.output) };
-        is_selected && (args.node.is_none() || path.starts_with(&nodes))
+        is_selected && path.starts_with(&nodes)
     };
     if args.check {
         let differences = tree::check(&tree, &args.out, &scope)?;
@@ -157,30 +161,36 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     if let Some(name) = &topology.environment {
         tree::keep_environment(&args.out, name)?;
     }
-    if args.only.is_empty() && args.node.is_none() {
+    if selection.only.is_empty() && args.node.is_none() {
         tree::keep_source(&args.out, &source.text)?;
     } else if has_terraform && tree.get("terraform/versions.tf").is_some() {
         tree::keep_terraform_source(&args.out, &source.text)?;
     }
     super::tell(&(summary(args, &tree, written, &notes) + &restarts));
-    if report.worst() == Some(Severity::Error) {
-        super::tell("the files were written, but the cluster will not work until the errors are fixed\n");
-    }
     // The program ends here, which frees the files faster than dropping each one.
     std::mem::forget(tree);
     Ok(Exit::Done)
 }
 
-/// `present` has the outputs in the folders of the nodes.
+/// Adds the outputs that the folder has already, because an old firewall beside new containers would look current.
 fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Result<Selection, Failure> {
-    let named =
-        |name: &String| output::built_in().into_iter().map(output::Output::name).find(|own| own == name);
     let node = args.node.as_ref().map(|name| node(name, topology)).transpose()?;
-    let mut only: Vec<&str> = args.only.iter().filter_map(named).collect();
-    // The units alone would bring the rules along, and the installer there would load a firewall that was left out.
-    if only.contains(&"systemd") && present.contains("install") && !present.contains("iptables") {
-        only.push("install");
+    if args.only.is_empty() {
+        return Ok(Selection { only: Vec::new(), node });
     }
+    let names = || output::built_in().into_iter().map(output::Output::name);
+    let named = Selection::only(names().filter(|name| args.only.iter().any(|chosen| chosen == name)));
+    let others: Vec<&str> = names().filter(|name| present.contains(*name) && !named.has(name)).collect();
+    if others.is_empty() {
+        return Ok(Selection { node, ..named });
+    }
+    super::tell(&format!(
+        "note: the folder also has these outputs, so they are included: {}\n",
+        others.join(", ")
+    ));
+    // Only a render of all outputs keeps its topology file.
+    let is_complete = tree::source(&args.out)?.is_some();
+    let only = if is_complete { Vec::new() } else { [named.only, others].concat() };
     Ok(Selection { only, node })
 }
 

@@ -63,7 +63,8 @@ fn rendered(source: Source, mut report: Report) -> Result<Version, Failure> {
     // No node runs the documentation, and its page takes time.
     let only =
         output::built_in().into_iter().map(output::Output::name).filter(|name| *name != "docs").collect();
-    let rendered = output::render_report(&report, &Templates::embedded(), &Selection { only, node: None })?;
+    let rendered =
+        output::render_despite_errors(&report, &Templates::embedded(), &Selection { only, node: None }, &[])?;
     match (report.topology.take(), rendered) {
         (Some(topology), Some(rendered)) => {
             Ok(Version { topology, tree: rendered.tree, findings: report.findings })

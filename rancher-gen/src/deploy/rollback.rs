@@ -1,11 +1,13 @@
 //! The version that a rollback installs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use itertools::Itertools as _;
 use rancher_topology::fix::Editor;
+use rancher_topology::lint::Report;
 use rancher_topology::rollout::{Outline, Reason};
 use rancher_topology::scalar::Days;
 use rancher_topology::topology::{Service, Sources};
@@ -268,7 +270,7 @@ fn ran_before(topology: &Topology, survey: &Survey, history_after_failure: &Hist
     Some(with_builds.unwrap_or(newest).clone())
 }
 
-/// Returns an earlier file in which the moved services are on their new nodes, if that has no errors.
+/// Returns an earlier file in which the moved services are on their new nodes, if that causes no error.
 fn with_moves(old_text: &str, new: &Topology, moved: &[DataMove]) -> Option<String> {
     let environment = of_earlier(old_text, new.environment.as_deref());
     let old = load_earlier(old_text, environment).ok()?;
@@ -278,7 +280,9 @@ fn with_moves(old_text: &str, new: &Topology, moved: &[DataMove]) -> Option<Stri
     }
 
     let report = validate_in(&text, environment, None);
-    if report.worst() == Some(Severity::Error) {
+    // The earlier file has run, so only an error that the move causes counts.
+    let errors_before = errors_by_id(&validate_in(old_text, environment, None));
+    if errors_by_id(&report).iter().any(|(id, count)| errors_before.get(id) < Some(count)) {
         return None;
     }
     // A client with the old address in its settings would lose its server.
@@ -287,6 +291,11 @@ fn with_moves(old_text: &str, new: &Topology, moved: &[DataMove]) -> Option<Stri
         return None;
     }
     Some(text)
+}
+
+fn errors_by_id(report: &Report) -> HashMap<&'static str, usize> {
+    let errors = report.findings.iter().filter(|finding| finding.severity == Severity::Error);
+    errors.map(|finding| finding.id).counts()
 }
 
 /// Returns the nodes of each moved service, with their names in the old topology. Returns `None` if that lacks

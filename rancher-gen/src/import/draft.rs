@@ -1,7 +1,7 @@
 //! Turns the converted services into a valid topology. `validate` is the judge: each value that it refuses is removed,
 //! and listed with the line that it came from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use rancher_topology::Span;
@@ -39,16 +39,21 @@ pub(super) fn check(
     files: &mut Files,
 ) -> Result<Checked, Error> {
     let mut rounds = 1..MOST_ROUNDS;
+    let mut closed = BTreeSet::new();
     loop {
         let mut layout = layout.clone();
         let frame = frame(&root["services"], &mut layout);
-        let frame = frame.map_err(|error| Error::said(Exit::Topology, error.to_string()))?;
+        let mut frame = frame.map_err(|error| Error::said(Exit::Topology, error.to_string()))?;
+        close(&mut frame, &closed);
         let mut text = Text { out: frame.to_yaml(), entries: Vec::new() };
         text.write(&root, None, 0);
         let report = validate(&text.out);
         let errors: Vec<&Diagnostic> =
             report.findings.iter().filter(|own| own.severity == Severity::Error).collect();
-        if rounds.next().is_some() && repair(&mut root, &text, &errors, files) {
+        if rounds.next().is_some()
+            && (find_private_ports(&text, &errors, &mut closed, files)
+                || repair(&mut root, &text, &errors, files))
+        {
             continue;
         }
         files.check()?;
@@ -66,6 +71,40 @@ pub(super) fn check(
         share_variables(&root["services"], &mut layout, files);
         return Ok(Checked { document, layout, topology });
     }
+}
+
+/// Adds the entries of `traffic-to` that would open a database or the like to the internet. Returns whether any is new.
+fn find_private_ports(
+    text: &Text,
+    errors: &[&Diagnostic],
+    closed: &mut BTreeSet<String>,
+    files: &mut Files,
+) -> bool {
+    let known = closed.len();
+    for error in errors.iter().filter(|error| error.id == "world-open") {
+        // The endpoints are in the frame, which has no entries.
+        for label in error.labels.iter().filter(|label| text.entry(label.span).is_none()) {
+            let server = text.out[label.span.start..label.span.end].trim_matches(['"', '\'']);
+            if closed.insert(server.to_owned()) {
+                files.doubt(
+                    None,
+                    format!(
+                        "`{server}` stays closed to other hosts, because otherwise {}. If it has clients there, list it \
+                         in an endpoint with their addresses before you deploy",
+                        error.message
+                    ),
+                );
+            }
+        }
+    }
+    closed.len() > known
+}
+
+fn close(frame: &mut Document, closed: &BTreeSet<String>) {
+    frame.endpoints.retain(|_, endpoint| {
+        endpoint.value.traffic_to.0.retain(|server| !closed.contains(&server.to.to_string()));
+        !endpoint.traffic_to.is_empty()
+    });
 }
 
 fn described(error: &Diagnostic) -> String {

@@ -33,11 +33,11 @@ use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::lint::{Allowed, Report};
 use rancher_topology::policy::{HostPolicy, SecurityPolicy, host_policies};
 use rancher_topology::topology::{ConfigFile, NodeId};
+use rancher_topology::{Severity, Topology};
 use serde::Serialize;
 use thiserror::Error;
 
@@ -298,7 +298,7 @@ pub fn render_with(
 
 /// Renders a validated topology. Unlike [`render`], it writes `docs/index.html`, and the documentation has the findings.
 ///
-/// Returns `None` if the report has no topology.
+/// Returns `None` if the report has an error, because the files could lose or expose data. `allow` accepts a finding.
 ///
 /// # Errors
 /// Fails if a format cannot represent a value. [`RenderError`] lists the other causes.
@@ -315,6 +315,19 @@ pub fn render_report(
 /// # Errors
 /// Fails if two outputs have the same name or render the same path. [`RenderError`] lists the other causes.
 pub fn render_report_with(
+    report: &Report,
+    templates: &Templates,
+    selection: &Selection,
+    added: &[&dyn Output],
+) -> Result<Option<Rendered>, RenderError> {
+    if report.worst() == Some(Severity::Error) {
+        return Ok(None);
+    }
+    render_despite_errors(report, templates, selection, added)
+}
+
+/// Like [`render_report_with`], for files that are only compared. Returns `None` if the report has no topology.
+pub(crate) fn render_despite_errors(
     report: &Report,
     templates: &Templates,
     selection: &Selection,

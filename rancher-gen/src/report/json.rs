@@ -56,9 +56,9 @@ struct Finding {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 enum Level {
-    /// The topology is invalid, or the cluster cannot work as described.
+    /// The topology is invalid, or the cluster would not work, lose data, leak something or get a false answer.
     Error,
-    /// The cluster works, but is unsafe or will break.
+    /// The cluster can be unavailable, fail loudly, or have a risk that the file asks for.
     Warning,
     /// Worth knowing.
     Note,

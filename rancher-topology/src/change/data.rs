@@ -10,7 +10,7 @@ use super::{DataChange, DataRisk, PlacementChange, kept};
 use super::{Fate, Folder, fates, replicates, services_on};
 use crate::document::Quorum;
 use crate::product::{DataFolder, ImageMismatch, Kept, Server, data_folders, is_disposable, stored_data};
-use crate::topology::{NodeId, ServiceId, Topology, contains, written_volumes};
+use crate::topology::{EnvironmentValue, NodeId, Service, ServiceId, Topology, contains, written_volumes};
 
 /// Returns the changes to stored data, and the fates of the folders that the old nodes would report.
 pub(super) fn data(
@@ -206,11 +206,9 @@ fn in_containers(
                 continue;
             }
         }
-        let is_unset = |setting: &str| {
-            !new[after].environment.iter().any(|(name, _)| setting.split('=').next() == Some(name.as_str()))
-        };
-        if let Some(folder) = first.filter(|folder| folder.named_by.is_some_and(is_unset))
-            && old[before].options.hostname != new[after].options.hostname
+        if let Some(folder) = first
+            && let Some((variable, _)) = folder.named_by.and_then(|setting| setting.split_once('='))
+            && name_of_data(&old[before], variable) != name_of_data(&new[after], variable)
         {
             all.push(DataChange {
                 service: after,
@@ -257,6 +255,20 @@ fn in_containers(
         }
     }
     all
+}
+
+/// The setting from which a server such as RabbitMQ derives the name of its data folder.
+#[derive(PartialEq)]
+enum DataName<'t> {
+    Variable(&'t EnvironmentValue),
+    HostName(Option<&'t str>),
+}
+
+fn name_of_data<'t>(service: &'t Service, variable: &str) -> DataName<'t> {
+    match service.environment.iter().find(|(name, _)| name.as_str() == variable) {
+        Some((_, value)) => DataName::Variable(value),
+        None => DataName::HostName(service.options.hostname.as_deref()),
+    }
 }
 
 /// The old and the new nodes of a service that moves away from its data.

@@ -16,11 +16,20 @@ pub(crate) struct Private<'t> {
     pub(crate) danger: &'static str,
 }
 
+impl Private<'_> {
+    /// Returns whether this server is sshd, and `ports` has no room for another one.
+    pub(crate) fn is_only_ssh(&self, ports: Ports) -> bool {
+        self.what == SSH && ports.range.len() == 1
+    }
+}
+
+const SSH: &str = "SSH";
+
 /// Remote access to the machine itself. The ports of server products are in `products.yaml`.
 ///
 /// Source: IANA, Service Name and Transport Protocol Port Number Registry.
 const REMOTE_ACCESS: &[(u16, &str)] = &[
-    (22, "SSH"),
+    (22, SSH),
     (23, "Telnet"),
     (111, "the port mapper"),
     (445, "SMB"),

@@ -1,9 +1,12 @@
 //! The data folders of servers, and the storage behind each folder.
 
+use std::collections::BTreeSet;
+
 use super::settings::{Value, settings};
 use super::{Data, Image, Server, recognisable};
 use crate::topology::{
-    DataDisk, Service, ServiceId, Topology, contains, is_configuration, writable_volumes, written_volumes,
+    DataDisk, PoolId, Service, ServiceId, Topology, contains, is_configuration, writable_volumes,
+    written_volumes,
 };
 
 /// A folder in a container in which a server stores data.
@@ -101,6 +104,22 @@ pub fn stored_data(topology: &Topology, service: ServiceId) -> Vec<&str> {
     all
 }
 
+impl Topology {
+    /// Returns whether a service stores data on the root volume of a node of the pool. On AWS, that volume outlives its machine.
+    #[must_use]
+    pub fn keeps_root_volume(&self, pool: PoolId) -> bool {
+        let instances = self[pool].nodes.iter().flat_map(|node| self.instances_on(*node));
+        let services: BTreeSet<ServiceId> = instances.map(|instance| self[*instance].service).collect();
+        services.into_iter().any(|id| {
+            let is_in_container =
+                |folder: &DataFolder| matches!(folder.kept, Kept::Container | Kept::Anonymous);
+            let has_data =
+                !stored_data(self, id).is_empty() || data_folders(self, id).iter().any(is_in_container);
+            has_data && !self[pool].data_disk.as_ref().is_some_and(|disk| disk.keeps(self, id))
+        })
+    }
+}
+
 /// Returns the data folders of a known server that no volume keeps, as the server sees them.
 #[must_use]
 pub fn data_without_volume(topology: &Topology, service: ServiceId) -> Vec<String> {
@@ -113,6 +132,27 @@ pub fn data_without_volume(topology: &Topology, service: ServiceId) -> Vec<Strin
         .filter(|folder| matches!(folder.kept, Kept::Container | Kept::Anonymous) && folder.holds.is_none())
         .map(|folder| folder.path)
         .collect()
+}
+
+/// Returns the command that copies a folder of a container to a folder of the node, or to a path in a named volume.
+pub(crate) fn copy_out_of(container: &str, path: &str, on_node: &str) -> String {
+    let source = shell_word(&format!("{container}:{path}/."));
+    if on_node.starts_with('/') {
+        return format!("mkdir -p {target} && docker cp -a {source} {target}", target = shell_word(on_node));
+    }
+    let (volume, below) = on_node.split_at(on_node.find('/').unwrap_or(on_node.len()));
+    let below = shell_word(below);
+    let folder =
+        format!("$(docker volume inspect -f '{{{{.Mountpoint}}}}' $(docker volume create {volume})){below}");
+    format!("folder={folder} && mkdir -p \"$folder\" && docker cp -a {source} \"$folder\"")
+}
+
+/// Quotes a part of a command if a shell would change it.
+fn shell_word(text: &str) -> String {
+    if text.chars().all(|sign| sign.is_ascii_alphanumeric() || "/._-:".contains(sign)) {
+        return text.to_owned();
+    }
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// Returns whether the innermost volume around a path on the node is one of the service's `disposable` volumes.

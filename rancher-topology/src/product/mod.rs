@@ -42,7 +42,7 @@ pub use answers::Question;
 pub(crate) use answers::question;
 pub(crate) use behind::{behind, long_sessions};
 pub(crate) use configuration::{Configuration, has_secret_settings};
-pub(crate) use data::{DataFolder, Kept, data_folders, is_disposable};
+pub(crate) use data::{DataFolder, Kept, copy_out_of, data_folders, is_disposable};
 pub use data::{data_without_volume, stored_data};
 pub use data_users::DataUser;
 pub use faults::KnownFaults;

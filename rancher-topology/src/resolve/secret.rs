@@ -152,29 +152,44 @@ pub(crate) fn suggests_one(name: &str) -> bool {
             && !is_among(last, "ASKPASS BYPASS COMPASS HIGHPASS LOWPASS MULTIPASS OVERPASS"))
 }
 
+/// The reason to take the value of a setting for a secret.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    /// The name says so, or the value has the form of a known secret.
+    Strong,
+    /// The value looks random, and the name has a related word.
+    Weak,
+}
+
 /// Returns whether a setting probably contains a secret, by its name and its value.
 pub(crate) fn is_possible(name: &str, value: &str) -> bool {
+    evidence(name, value).is_some()
+}
+
+/// Like [`is_possible`], with the reason.
+pub(crate) fn evidence(name: &str, value: &str) -> Option<Evidence> {
     const RELATED: &str =
         "AUTH COOKIE CREDENTIALS ENCRYPT KEY KEYS PASSWORD SECRET SECRETS SEED TOKEN TOKENS";
     const PUBLIC: &str = "ALGORITHM ANON ARN AUTHORIZED DIGEST FINGERPRINT GPG HASH HASHED HEADER HOST ID KMS NAME \
                           PREFIX PUB PUBLIC PUBLISHABLE SHA1 SHA2 SHA256 SITE TYPE USER USERNAME";
     if (has_known_form(value) || has_token_as_user(value)) && !has_secret_reference(value) {
-        return true;
+        return Some(Evidence::Strong);
     }
     let capitals = in_capitals(name);
     let has = |list: &str| capitals.split('_').any(|word| is_among(word, list));
     let is_word = is_among(&value.to_ascii_lowercase(), "auto disabled enabled none null optional required");
     let is_count = value.parse::<u16>().is_ok();
     if !is_value_of(name, value) || value.contains("${") || value.contains("{{") || is_word || is_count {
-        return false;
+        return None;
     }
     let is_switch = is_switch(&capitals.to_ascii_lowercase().replace('_', "-"));
     // `NEO4J_AUTH` is `USER/PASSWORD`.
     let is_login = capitals.ends_with("NEO4J_AUTH") && value.contains('/');
     let is_public = ["PUBLIC", "PUBLISHABLE"].iter().any(|word| capitals.contains(&format!("{word}_")));
-    (suggests_one(name) && !is_switch && !is_public)
-        || is_login
-        || (has(RELATED) && !has(PUBLIC) && is_random(value))
+    if (suggests_one(name) && !is_switch && !is_public) || is_login {
+        return Some(Evidence::Strong);
+    }
+    (has(RELATED) && !has(PUBLIC) && is_random(value)).then_some(Evidence::Weak)
 }
 
 /// Returns whether a value has a long run in which letters and digits alternate often.

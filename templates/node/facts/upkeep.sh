@@ -38,7 +38,7 @@ sshd_accepts_passwords() {
 public_port_of_sshd() { # SETTINGS
     local port
     for port in $(sshd_values "$1" port); do
-        if grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/rules.v[46]; then echo "$port" && return; fi
+        if grep -qs -- "^-A RANCHER-GEN-HOST -p tcp --dport $port " "$ETC"/iptables/*.v[46]; then echo "$port" && return; fi
     done
     return 1
 }

@@ -19,7 +19,7 @@ fn flows_follow_rules_and_protocols() {
 fn only_the_host_firewall_allows_preserved_clients() {
     let tree = rendered(SITE).tree;
     let ports = |node: &str| -> Vec<String> {
-        let text = &tree.get(&format!("nodes/{node}/iptables/rules.v4")).unwrap().contents;
+        let text = &tree.get(&format!("nodes/{node}/iptables/chains.v4")).unwrap().contents;
         text.lines()
             .filter_map(|line| {
                 Some(line.split_once("-s 203.0.113.0/24 -p ")?.1.split_once(" -m")?.0.edited(" --dport", ""))

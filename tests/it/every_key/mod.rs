@@ -17,6 +17,7 @@ use rancher_topology::topology::Sources;
 use rancher_topology::validate::validate_with;
 use serde_json::{Value, json};
 
+use crate::support::examples::despite_errors;
 use crate::support::examples::top;
 
 static TEMPLATES: LazyLock<Templates> = LazyLock::new(Templates::embedded);
@@ -41,7 +42,7 @@ fn validated(file: &Value) -> Report {
             Ok(format!("the text of {path}\n").into_bytes())
         }
     }
-    validate_with(&file.to_string(), &AnyFile)
+    despite_errors(validate_with(&file.to_string(), &AnyFile))
 }
 
 /// The findings without their locations, which each edit moves.

@@ -69,7 +69,7 @@ fn rules_that_were_put_there_and_not_loaded_are_loaded_by_the_next_run() {
     // The rules are loaded after daemon-reload.
     deadly(&machine, "systemctl", 1);
     killed(&machine, &node, &["--no-way-back"], "systemctl");
-    let rules = fs::read_to_string(machine.path("etc/rancher-gen/iptables/rules.v4")).unwrap();
+    let rules = fs::read_to_string(machine.path("etc/rancher-gen/iptables/chains.v4")).unwrap();
     assert!(rules.contains("another"));
     let loaded = machine.lab.loaded();
     assert!(!loaded.contains("another") && loaded.contains("RANCHER-GEN"));

@@ -63,16 +63,16 @@ fn new_comments_reload_no_firewall_and_restart_no_container() {
         let text = std::fs::read_to_string(node.join(file)).unwrap();
         std::fs::write(node.join(file), text.edited(from, to)).unwrap();
     };
-    for file in ["iptables/rules.v4", "iptables/firewall.sh", "compose.yaml"] {
+    for file in ["iptables/chains.v4", "iptables/firewall.sh", "compose.yaml"] {
         edit(file, "Rendered by", "Written by");
     }
-    edit("iptables/rules.v4", "everything else", r#"the \"rest\" -j RETURN"#);
+    edit("iptables/chains.v4", "everything else", r#"the \"rest\" -j RETURN"#);
     let printed = machine.done(&node, &[]);
-    assert!(printed.contains("put /etc/rancher-gen/iptables/rules.v4"), "{printed}");
+    assert!(printed.contains("put /etc/rancher-gen/iptables/chains.v4"), "{printed}");
     assert!(!printed.contains("firewall.sh load") && !printed.contains("compose.yaml"), "{printed}");
     assert!(machine.done(&node, &[]).contains("nothing to do"));
 
-    edit("iptables/rules.v4", "--dport 68", "--dport 69");
+    edit("iptables/chains.v4", "--dport 68", "--dport 69");
     assert!(machine.done(&node, &["--no-way-back"]).contains("firewall.sh load"));
 }
 

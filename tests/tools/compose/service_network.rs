@@ -30,7 +30,7 @@ fn every_compose_format_declares_the_network() {
                 assert_eq!(service.network_mode, mode, "{name}");
             }
         }
-        let rules = file(&tree, "nodes/box/iptables/rules.v4");
+        let rules = file(&tree, "nodes/box/iptables/chains.v4");
         assert!(rules.contains(" -d 172.16.252.0/22 -j RANCHER-GEN-CTRS\n"), "{rules}");
         let unit = file(&tree, "nodes/box/systemd/rancher-gen-network@services.service");
         for key in ["Before", "RequiredBy"] {

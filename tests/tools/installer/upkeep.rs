@@ -8,7 +8,7 @@ const SETUP: &str = r#"WITH_RESULT=yes
     systemd-detect-virt() { [ -n "${IN_CONTAINER-}" ]; }
     timedatectl() { echo "NTPSynchronized=${SYNCHRONISED-yes}"; }
     apt-get() { :; }
-    allow() { mkdir -p $ETC/iptables; echo "-A RANCHER-GEN-HOST $* -m comment --comment ssh -j RETURN" >$ETC/iptables/rules.v4; }
+    allow() { mkdir -p $ETC/iptables; echo "-A RANCHER-GEN-HOST $* -m comment --comment ssh -j RETURN" >$ETC/iptables/chains.v4; }
     warnings() { check_upkeep; echo "${RESULT_LISTS[problems]-}"; }"#;
 
 /// The real apt, with lists of its own. `lists PACKAGE INSTALLED ARCHIVE=VERSION...` replaces them.

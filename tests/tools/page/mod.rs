@@ -8,7 +8,7 @@ use std::process::Command;
 
 use crate::support::cli::rancher_gen;
 use crate::support::edit::Edit as _;
-use crate::support::examples::top;
+use crate::support::examples::{renderable, top};
 use crate::support::fixtures::map::{EXAMPLES, SITES, many};
 use crate::support::tools;
 
@@ -24,6 +24,7 @@ fn script(name: &str, check: &str) -> Command {
 /// Renders each file into `folder`, and runs a script on the pages.
 fn visit(mut node: Command, files: impl IntoIterator<Item = PathBuf>, folder: &Path, options: &[&str]) {
     for (number, file) in files.into_iter().enumerate() {
+        let file = renderable(&file, folder);
         let out = folder.join(number.to_string());
         let ran = rancher_gen(
             folder,

@@ -46,7 +46,10 @@ resource "aws_instance" "web" {
     volume_type = "gp3"
     volume_size = 50
     encrypted   = true
-    tags        = local.topology_tags
+    tags        = merge(local.topology_tags, { Name = each.key })
+
+    # Services store data on this volume, so it outlives its machine.
+    delete_on_termination = false
   }
 
   # Require IMDSv2 tokens. A hop limit of 1 keeps tokens from reaching containers.
@@ -60,7 +63,7 @@ resource "aws_instance" "web" {
   tags = merge(local.topology_tags, { Name = each.key, Pool = "web", OperatingSystem = "debian-13" })
 
   lifecycle {
-    # Changing these arguments would replace a running node and delete its disk. Some change without an edit:
+    # Changing these arguments would replace a running node with an empty one. Some change without an edit:
     # a newer image is published, and a stopped node has no public address. To apply a change on purpose, replace the
     # nodes one by one:
     #   terraform apply -replace='aws_instance.web["NODE"]'

@@ -59,7 +59,7 @@ resource "aws_instance" "server" {
   tags = merge(local.topology_tags, { Name = each.key, Pool = "server", OperatingSystem = "ubuntu-24.04" })
 
   lifecycle {
-    # Changing these arguments would replace a running node and delete its disk. Some change without an edit:
+    # Changing these arguments would replace a running node with an empty one. Some change without an edit:
     # a newer image is published, and a stopped node has no public address. To apply a change on purpose, replace the
     # nodes one by one:
     #   terraform apply -replace='aws_instance.server["NODE"]'

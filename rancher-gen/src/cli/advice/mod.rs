@@ -57,6 +57,7 @@ struct CommandLine {
     input: Option<Input>,
     /// The options that lead to the nodes, each after a space.
     connection: String,
+    /// `--templates`, and the permission for sources outside the project.
     templates: String,
     secrets: String,
     /// Without it, an advised `deploy` would release the other sources too.
@@ -73,13 +74,15 @@ pub(super) fn follow(matches: &clap::ArgMatches) {
     }
     let path = arguments.try_get_one::<PathBuf>("path").ok().flatten();
     let environment = arguments.try_get_one::<String>("environment").ok().flatten();
+    let allows_outside = matches!(arguments.try_get_one("allow_outside_sources"), Ok(Some(true)));
+    let outside_sources = if allows_outside { " --allow-outside-sources" } else { "" };
     COMMAND_LINE.get_or_init(|| CommandLine {
         is_in_trial: name == "trial" || option == Some(&true),
         keeps_placeholder_in_output: matches!(name, "logs" | "run")
             || matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
         input: path.map(|path| Input::new(path, environment.map(String::as_str))),
         connection: typed_options(arguments, &["user", "ssh_config", "rendered", "deployment"]),
-        templates: typed_options(arguments, &["templates"]),
+        templates: typed_options(arguments, &["templates"]) + outside_sources,
         secrets: typed_options(arguments, &["secrets"]),
         only_build: typed_options(arguments, &["only_build"]),
     });

@@ -133,6 +133,7 @@ impl Apply {
                 words::named(&change.resource).0,
                 change.effect,
                 change.keeps_data_disk,
+                change.lost_data.is_empty(),
                 words::remedy(change),
             );
             groups.entry(key).or_default().push(change);

@@ -71,6 +71,8 @@ pub(super) fn title(change: &ResourceChange, count: usize) -> String {
             format!("{subject} can fail until {its} new targets are healthy")
         }
         (Effect::Interrupted, _) => format!("{subject} {is} stopped and started again"),
+        // A root volume with data is kept only if the last apply has had that setting, which the files cannot show.
+        (_, Resource::Node(_)) if !change.lost_data.is_empty() => format!("{subject} {is} {effect}"),
         (_, Resource::Node(_)) if change.keeps_data_disk => {
             format!("{subject} {is} {effect}, with {its} root volume{s} and without {its} data disk{s}")
         }

@@ -51,7 +51,7 @@ pub(super) fn run_with(args: &Args, request: &Request, other_secrets: &[PathBuf]
         super::tell(&human_summary(&source, &report, true));
     }
     let topology = without_errors(&source, report)?;
-    common.sources.project(&common.input).check_builds(&topology)?;
+    common.sources.check_builds(&common.input, &topology)?;
     request.check(&topology, options)?;
     let needs_ssh = !other_secrets.is_empty() || matches!(request.source(), Some(deploy::Source::File(_)));
     if needs_ssh && *topology.deploy == Deploy::SystemsManager {
@@ -137,7 +137,7 @@ pub(super) fn without_errors(source: &Source, report: Report) -> Result<Topology
         super::tell(&human_report(source, &report, true));
         return Err(Failure::said(
             Exit::Topology,
-            "nothing was changed, because the cluster would not work with these errors",
+            "nothing was changed: fix each error, or accept it with `allow: {ID: REASON}`",
         ));
     }
     report.topology.ok_or_else(|| Failure::Topology(source.clone(), report.findings))

@@ -78,7 +78,7 @@ impl Version {
     /// Checks and renders the text of a topology file. `sources` reads the files that its services name in `source`.
     ///
     /// # Errors
-    /// Returns the findings if the cluster would not work.
+    /// Returns the findings if one of them is an error.
     pub fn load(text: &str, environment: Option<&str>, sources: Option<&dyn Sources>) -> Result<Self, Error> {
         let mut report = validate_in(text, environment, sources);
         if let Some(topology) = report.topology.take()

@@ -357,6 +357,16 @@ refusals! {
         cause: "[sshd would accept only keys](../operation/operating-system.md#ssh-passwords), and a user of a node needs a password or a second factor, or has no key that sshd accepts.",
         acceptance: Acceptance::Planner("users who need a password or a second factor can no longer log in")
     },
+    StaleCheckout {
+        id: "stale-checkout",
+        cause: "Your Git checkout lacks the commit of the last deployment. A shallow clone cannot compare commits.",
+        acceptance: Acceptance::Planner("the changes of a newer deployment are undone")
+    },
+    OldSecret {
+        id: "old-secret",
+        cause: "A secret would return to one of its last five values, so your secrets file may be out of date.",
+        acceptance: Acceptance::Planner("a secret that was replaced is in use again")
+    },
 }
 
 impl Refusal {

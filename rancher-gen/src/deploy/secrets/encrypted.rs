@@ -18,16 +18,28 @@ const NO_KEY: i32 = 128;
 const WITH_PASSPHRASE: [&str; 2] =
     ["age-encryption.org/v1\n-> scrypt ", "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlw"];
 
+const VALUE_OF_SOPS: &str = "ENC[AES256_GCM,";
+
+/// Returns whether a file is one of sops or age, without running them.
+pub(super) fn is_encrypted(bytes: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(bytes);
+    is_of_age(text.trim_start()) || text.contains(VALUE_OF_SOPS)
+}
+
+fn is_of_age(text: &str) -> bool {
+    text.starts_with("age-encryption.org/") || text.starts_with("-----BEGIN AGE ENCRYPTED FILE-----")
+}
+
 /// Returns the contents in a form that `--secrets` reads, or `None` if the file is not encrypted.
 pub(super) fn decrypt(bytes: &[u8]) -> Result<Option<Vec<u8>>, String> {
     let text = String::from_utf8_lossy(bytes);
     let text = text.trim_start();
-    if text.starts_with("age-encryption.org/") || text.starts_with("-----BEGIN AGE ENCRYPTED FILE-----") {
+    if is_of_age(text) {
         return age(bytes, WITH_PASSPHRASE.iter().any(|start| text.contains(start))).map(Some);
     }
     let has_line = |start| text.lines().any(|line| line.starts_with(start));
     let format = match text {
-        _ if !text.contains("ENC[AES256_GCM,") => return Ok(None),
+        _ if !text.contains(VALUE_OF_SOPS) => return Ok(None),
         _ if has_line("sops_mac=") => "dotenv",
         _ if has_line("sops:") => "yaml",
         _ if text.starts_with('{') && text.contains("\"sops\"") => "json",

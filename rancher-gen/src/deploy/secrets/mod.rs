@@ -96,10 +96,17 @@ impl Secrets {
 
     /// Fails if a build could copy an unencrypted file into its image. The contexts start in `folder`.
     pub(crate) fn check_builds(&self, topology: &Topology, folder: &Path) -> Result<(), Error> {
+        // Only the first deployment needs `--secrets`, and the file stays in the project afterwards.
+        let usual_file = folder.join("secrets.env").canonicalize().ok().filter(|path| {
+            path.is_file() && std::fs::read(path).is_ok_and(|bytes| !encrypted::is_encrypted(&bytes))
+        });
         for service in &topology.services {
             let Some(spec) = service.build() else { continue };
-            let found =
-                self.plain_files.iter().find_map(|file| super::build_context::exposed(spec, folder, file));
+            let found = self
+                .plain_files
+                .iter()
+                .chain(&usual_file)
+                .find_map(|file| super::build_context::exposed(spec, folder, file));
             let Some((file, list)) = found else { continue };
             let (name, file, list) = (&service.name, file.display(), list.display());
             let problem = format!("the secrets in {file} could end up in the image of {name}");
@@ -423,6 +430,10 @@ mod tests {
         let secrets = Secrets::read(&[folder.path().join("secrets.env")]).unwrap();
         let check = || secrets.check_builds(&topology, folder.path());
         assert!(check().unwrap_err().to_string().contains("secrets.env could end up in the image of app"));
+        let without_option = || Secrets::default().check_builds(&topology, folder.path());
+        assert!(without_option().is_err());
+        write("secrets.env", "age-encryption.org/v1");
+        assert!(without_option().is_ok());
         write(".dockerignore", "*.env");
         assert!(check().is_ok());
         write("Dockerfile.dockerignore", "log");

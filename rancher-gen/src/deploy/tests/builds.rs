@@ -167,7 +167,13 @@ fn the_plan_names_secrets_that_differ_or_go_back() {
         reply["changed-secrets"] = json!(["KEY"]);
         reply["reverted-secrets"] = json!(["KEY"]);
     });
-    let text = text(&run(&nodes, &shop(&edits), &options()).0.schedule.plan);
+    let refusals = |options: &Options| {
+        let obstacles = run(&nodes, &shop(&edits), options).0.schedule.plan.obstacles;
+        obstacles.iter().any(|obstacle| obstacle.id == "old-secret")
+    };
+    let accepting = Options { accept: vec!["old-secret".to_owned()], ..options() };
+    assert!(refusals(&options()) && !refusals(&accepting));
+    let text = text(&run(&nodes, &shop(&edits), &accepting).0.schedule.plan);
     for part in [
         "KEY has different values: one on d, another on n-1, n-2",
         "KEY goes back to a value",

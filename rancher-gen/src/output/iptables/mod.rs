@@ -110,14 +110,15 @@ impl Output for Iptables {
                 many::count(complete::MOST_LISTED_RULES)
             ));
         }
-        for (file, is_v4) in [("rules.v4", true), ("rules.v6", false)] {
+        for (family, is_v4) in [("v4", true), ("v6", false)] {
             let mut view = rules::view(&topology[node], host, has_engine, is_v4, LargeGroups::InSets)?;
             view.containers = container_chains.as_ref();
-            let partial = cx.templates.render(&format!("iptables/{file}.j2"), &view)?;
+            let partial = cx.templates.render(&format!("iptables/rules.{family}.j2"), &view)?;
             if has_complete_files {
                 complete::render(cx, node, is_v4, &partial, out)?;
             }
-            out.file(&format!("{folder}/{file}"), partial, Mode::Plain)?;
+            // netfilter-persistent loads a file called `rules.v4`, and this one alone filters nothing.
+            out.file(&format!("{folder}/chains.{family}"), partial, Mode::Plain)?;
         }
         let names = |words: Vec<String>| words.join(" ");
         let conf = Conf {

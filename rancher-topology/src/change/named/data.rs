@@ -2,7 +2,7 @@
 
 use crate::Topology;
 use crate::change::{DataChange, DataRisk};
-use crate::product::{ImageMismatch, MismatchKind};
+use crate::product::{DataFolder, ImageMismatch, Kept, MismatchKind, copy_out_of, data_folders};
 use crate::topology::NodeId;
 use itertools::Itertools as _;
 use schemars::JsonSchema;
@@ -61,10 +61,12 @@ fn one(old: &Topology, new: &Topology, change: &DataChange) -> Data {
             ("other node", message)
         }
         DataRisk::OtherFolder { target: Some(target) } => {
+            let command =
+                copy_command(old, new, change, target).map_or_default(|command| format!(": {command}"));
             let target = place(target);
             let message = format!(
                 "{service} now looks for its data in {target}; the data stays in {stored}: stop the old {noun} and copy the \
-                 data before the new one starts"
+                 data before the new one starts{command}"
             );
             ("other folder", message)
         }
@@ -80,12 +82,26 @@ fn one(old: &Topology, new: &Topology, change: &DataChange) -> Data {
         }
         DataRisk::OtherHostName => {
             let message = format!(
-                "{service} gets another host name, and will not find its data in {stored}: set `hostname` to the current name"
+                "{service} gets another host name or node name, and will not find its data in {stored}: keep the current name, \
+                 which `docker exec CONTAINER hostname` prints"
             );
             ("other folder", message)
         }
     };
     Data { service, change: kind, folder: change.folder.clone(), message }
+}
+
+/// Returns the command for data that is in the old container, or in its anonymous volume.
+fn copy_command(old: &Topology, new: &Topology, change: &DataChange, target: &str) -> Option<String> {
+    if change.folder.is_some() {
+        return None;
+    }
+    let is_target =
+        |folder: &DataFolder| matches!(&folder.kept, Kept::Volume(_, on_node) if on_node == target);
+    let folder = data_folders(new, change.service).into_iter().find(is_target)?;
+    let instance = old.instances_of(old.service_named(&new[change.service].name)?).next()?;
+    let container = old.container_name(instance);
+    Some(format!("`docker stop {container} && {}`", copy_out_of(&container, &folder.path, target)))
 }
 
 /// Returns the rest of a sentence that ends with the new image.

@@ -23,7 +23,7 @@ backups: {to: s3://shop-backups}
 
 pub(super) const LINT: Lint = Lint {
     id: "backup-exclude",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A pattern in `exclude` makes every backup fail, or does not match the intended files.",
     reason: "restic supports `*`, `**`, `?` and character classes such as `[0-9]`, and refuses a malformed pattern. A \
              leading `/` means the top of a data folder, and neither the root of the container nor that of the node. If \

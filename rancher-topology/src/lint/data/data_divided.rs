@@ -24,7 +24,7 @@ services:
 
 pub(super) const LINT: Lint = Lint {
     id: "data-divided",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A site runs on several nodes, or on a different node from its worker, and each node has its own volume.",
     reason: "A volume belongs to one node, and a new replica starts with an empty one. The load balancer sends each request \
              to any replica. So an upload is stored on one node, and the other nodes answer 404 for it. A worker or a job \

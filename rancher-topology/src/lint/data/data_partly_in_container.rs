@@ -7,7 +7,7 @@ use crate::product::{DataFolder, data_folders};
 
 pub(super) const LINT: Lint = Lint {
     id: "data-partly-in-container",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A server stores data in several folders, and one of them has no volume.",
     reason: "Some servers spread their data over several folders. ZooKeeper writes snapshots to `/data` and the \
              transactions since the last snapshot to `/datalog`. Without the second folder, a new container has lost \

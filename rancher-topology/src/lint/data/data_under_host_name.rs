@@ -10,7 +10,7 @@ use crate::topology::{ServiceId, ServiceNetwork};
 
 pub(super) const LINT: Lint = Lint {
     id: "data-under-host-name",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A server stores its data under the host name of its container, which changes.",
     reason: "RabbitMQ names its data folder after its node name, which contains the host name. Each new container gets \
              a new host name. After an update, the server therefore starts with empty queues, although the old ones \

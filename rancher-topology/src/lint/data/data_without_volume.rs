@@ -8,7 +8,7 @@ use crate::topology::{ServiceId, written_volumes};
 
 pub(super) const LINT: Lint = Lint {
     id: "data-without-volume",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A server stores data without a persistent volume.",
     reason: "Data inside a container is deleted with the container, for example by the next image update. Many images \
              declare a volume, so Docker creates an anonymous one. A new container inherits it only if Compose \
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(
             help,
             "replace `/srv/pg:/var/lib/postgresql` with `/srv/pg:/var/lib/postgresql/data`; if the container exists, stop it \
-             and copy its data first: `docker cp -a db:/var/lib/postgresql/data/. /srv/pg`"
+             and copy its data first: `mkdir -p /srv/pg && docker cp -a db:/var/lib/postgresql/data/. /srv/pg`"
         );
     }
 

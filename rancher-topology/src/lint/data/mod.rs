@@ -21,7 +21,7 @@ use super::{Context, Family};
 use crate::diagnostic::Edit;
 use crate::document::Spanned;
 use crate::fix::word;
-use crate::product::{DataFolder, Kept, Needs};
+use crate::product::{DataFolder, Kept, Needs, copy_out_of};
 use crate::scalar::{FileOwner, Name};
 use crate::topology::{ServiceId, StartedBy, contains};
 
@@ -86,12 +86,7 @@ fn missing_volumes(cx: &Context<'_>, id: ServiceId, folders: &[&DataFolder]) -> 
             added.push(word(&volume));
         }
         if !matches!(folder.kept, Kept::Memory) {
-            let target = if on_node.starts_with('/') {
-                on_node.clone()
-            } else {
-                format!("$(docker volume inspect -f '{{{{.Mountpoint}}}}' {on_node})")
-            };
-            copies.push(format!("`docker cp -a {container}:{mount}/. {target}`"));
+            copies.push(format!("`{}`", copy_out_of(&container, mount, &on_node)));
         }
         has_folder |= on_node.starts_with('/');
         taken.push(on_node);

@@ -9,7 +9,7 @@ use crate::topology::Topology;
 
 pub(super) const LINT: Lint = Lint {
     id: "shared-bucket",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "One environment can write to a bucket that another one uses.",
     reason: "An environment inherits the buckets of the shared part. A test in staging could then overwrite or delete \
              the objects of production, or read its data. Buckets that both environments only read are not reported. \

@@ -7,7 +7,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 
 pub(super) const LINT: Lint = Lint {
     id: "kubernetes-by-hand",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "RKE2 or K3s runs on nodes whose firewall has no rules for pods.",
     reason: "With `product` alone, the firewall opens the ports between the nodes. It leaves the pod network and the \
              service network open to other hosts. Without `interfaces`, it also blocks connections from pods to their \

@@ -31,7 +31,7 @@ services:
 
 pub(super) const LINT: Lint = Lint {
     id: "password-without-tls",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The password of `basic-auth` crosses the internet without TLS.",
     reason: "A browser sends the password with every request, encoded but not encrypted. Without TLS, every network \
              on the way can read it. The lint skips clients with private addresses. It also skips a load balancer \

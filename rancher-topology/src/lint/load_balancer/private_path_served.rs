@@ -25,7 +25,7 @@ endpoints:
 
 pub(super) const LINT: Lint = Lint {
     id: "private-path-served",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The application behind a private path also gets requests that bypass the path's `clients` or password.",
     reason: "The load balancer matches the path as the client spells it. An application accepts more spellings: Rails \
              treats `//admin` and `/admin.html` as `/admin`. Such a request does not match the private rule, and \

@@ -25,7 +25,7 @@ endpoints:
 
 pub(super) const LINT: Lint = Lint {
     id: "site-bypassed",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The internet, or an endpoint in `clients` or `behind`, has a `traffic-to` for a site's backend port.",
     reason: "Visitors reach a site through its proxy, and need no such entry. The entry also opens the service's host \
              port. Requests to that port bypass TLS, `clients`, `basic-auth` and `maintenance`, and can spoof \

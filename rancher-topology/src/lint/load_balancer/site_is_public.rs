@@ -30,7 +30,7 @@ endpoints:
 
 pub(super) const LINT: Lint = Lint {
     id: "site-is-public",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A site or load balancer is public, although a `traffic-to` or a private site on a parent path makes it look private.",
     reason: "`traffic-to` opens a port, and all sites share the public ports of their load balancer. A `traffic-to` \
              entry for a service with a `domain` only adds direct access to the service's host port, without TLS. To \

@@ -10,11 +10,11 @@ use crate::topology::references::texts;
 
 pub(super) const LINT: Lint = Lint {
     id: "reference-not-expanded",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A string looks like a reference, but is not expanded.",
     reason: "Only `node`, `address`, `index`, `zone`, `members` and `secret` are references after `${{`. Paths and \
              options cannot contain references, and a label with a secret belongs in `secret-labels`. \
-             The program on the node gets any other text as it is written.",
+             The program on the node gets any other text as it is written. A reference that stands for no secret is only a warning.",
     source: "The rules of this program for references in text.",
     bad: "\
 services:
@@ -29,6 +29,8 @@ services:
     ..Lint::DEFAULTS
 };
 
+const SECRET_IN_LABEL: &str = "secret in a label";
+
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     // A command that is written as one string has been split at the spaces of a misspelt reference.
     let services = cx.document.services.values().zip(&cx.topology.services);
@@ -39,10 +41,15 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         all.flat_map(|(span, text)| misspelt(text).map(move |one| (span, one))).collect();
     for (span, (written, near)) in found.into_iter().take(MOST_MISTAKES) {
         let finding = LINT.finding("this is not a known reference, so the text stays literal", span);
-        findings.push(finding.here(written.escape_debug().to_string()).help(advice(near)));
+        let finding = finding.here(written.escape_debug().to_string()).help(advice(near));
+        findings.push(finding.warning_if(near != "secret"));
     }
     let mut stays = |place: &str, span, help: &str| {
-        findings.push(LINT.finding(format!("a {place} stays literal"), span).help(help));
+        findings.push(
+            LINT.finding(format!("a {place} stays literal"), span)
+                .help(help)
+                .warning_if(place != SECRET_IN_LABEL),
+        );
     };
     let has_reference = |text: &str| {
         parts(text).any(|(_, part)| matches!(part, Part::Own(_) | Part::Members(_) | Part::Secret(_)))
@@ -63,7 +70,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             }
         }
         for (key, _) in spec.labels.iter().filter(|(_, value)| secrets(value).next().is_some()) {
-            stays("secret in a label", key.span, "move the label to `secret-labels`");
+            stays(SECRET_IN_LABEL, key.span, "move the label to `secret-labels`");
         }
         if let Some(health) = &spec.health
             && matches!(&health.probe, Probe::Http(http) if has_reference(http.path.as_str()))

@@ -9,7 +9,7 @@ use crate::topology::Origin;
 
 pub(super) const LINT: Lint = Lint {
     id: "quorum-unstated",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A product that needs a majority of its members runs on several nodes without `quorum`.",
     reason: "etcd, ZooKeeper, Consul, Redis Sentinel and others work only while a majority of their members is up. \
              Without `quorum: majority`, this program assumes that one member is enough. It skips the other quorum \

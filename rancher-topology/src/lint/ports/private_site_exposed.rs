@@ -27,7 +27,7 @@ services:
 
 pub(super) const LINT: Lint = Lint {
     id: "private-site-exposed",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "Containers on another bridge can bypass the proxy of a site with `clients` or `basic-auth`.",
     reason: "The proxy checks `clients` and `basic-auth`, and then connects to the site's host port. The firewall lets each \
              container reach its own node, so that port is open to all bridge networks on the node. If the application \

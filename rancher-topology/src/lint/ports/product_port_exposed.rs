@@ -29,7 +29,7 @@ services:
 
 pub(super) const LINT: Lint = Lint {
     id: "product-port-exposed",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A `product` publishes a port that no client needs, which exposes it to containers on other bridges.",
     reason: "A product publishes its ports by default. The firewall lets each container reach its own node, so a published \
              port is open to all bridge networks on that node. Clients on the same bridge do not need a published port.",

@@ -11,7 +11,7 @@ use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
     id: "product-address",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A server advertises an address that other nodes cannot reach.",
     reason: "Many servers tell members and clients where to connect next. In a container, they advertise the \
              container's address or name, which means nothing on another node. All nodes use the same range for their \

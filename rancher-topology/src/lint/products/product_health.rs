@@ -9,7 +9,7 @@ use crate::topology::{Probe, StartedBy};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-health",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A member is reported as healthy while it is running but not ready.",
     reason: "An update goes on to the next node as soon as a member is healthy. A sealed Vault accepts connections, \
              and `pg_isready` passes on a replica that cannot log in to its leader. With such a check, an update takes \

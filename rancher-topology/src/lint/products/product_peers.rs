@@ -6,7 +6,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-peers",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The members of a cluster are not configured to discover each other.",
     reason: "A server without a list of its peers starts as a cluster of one, or waits for ever. Three such servers \
              pass their health checks, and each holds different data. The finding's help text also lists the other \

@@ -8,7 +8,7 @@ use crate::product::replication;
 
 pub(super) const LINT: Lint = Lint {
     id: "product-replication",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "Confirmed writes can be lost if one member fails, although a setting would prevent that.",
     reason: "Several members keep a service available. Its data is safe only if a second member has each write before \
              the client gets its confirmation, and many products do not wait for that by default. Waiting makes each \

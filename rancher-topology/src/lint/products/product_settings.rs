@@ -6,7 +6,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-settings",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The members of a cluster lack a setting that they need to start or vote.",
     reason: "A list of peers is rarely enough. etcd exits unless it finds its own name in that list, and every \
              ZooKeeper member assumes that it is server 1. These settings are not applied by default, because they can \

@@ -9,7 +9,7 @@ use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
     id: "product-version",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A service runs a version of its product that is known to lose data.",
     reason: "The lint takes the version from the image's tag, or from the package in the nodes' operating system. For \
              a host process, `deploy` queries the nodes for the actual version, and refuses to start a new cluster \

@@ -31,7 +31,7 @@ assert:
 
 pub(super) const LINT: Lint = Lint {
     id: "assertion-unenforced",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "An assertion holds only because of a rule that nothing enforces.",
     reason: "Outside AWS, a node's firewall filters only inbound packets, so a connection works without an outbound rule. \
              `container-firewall: enforce` blocks the undeclared connections of containers. \

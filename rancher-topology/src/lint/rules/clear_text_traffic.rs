@@ -46,7 +46,7 @@ services:
 
 pub(super) const LINT: Lint = Lint {
     id: "clear-text-traffic",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "One `allow` for `public-node-traffic` covers an encrypted connection, and also one in clear text.",
     reason: "A reason such as \"the database uses TLS\" is not true of the other connections that the entry covers. Often \
         these are the requests from a proxy to the replicas on other nodes, with the visitors' cookies and passwords. \

@@ -12,11 +12,12 @@ use crate::scalar::{Peer, Protocol, Traffic};
 
 pub(super) const LINT: Lint = Lint {
     id: "world-open",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A management, database, coordination or cluster-internal port is open to the internet.",
     reason: "Scanners find an open port within minutes, and these servers trust their network. ZooKeeper has no \
         password, Redis accepts configuration commands, and SSH faces constant password guessing. A port that expects \
-        a PROXY header accepts any source address that the client claims.",
+        a PROXY header accepts any source address that the client claims. SSH alone is a warning, because it is \
+        made for the internet.",
     source: "CIS Amazon Web Services Foundations Benchmark, section 5 (no 0.0.0.0/0 to administration ports); AWS Security Hub, \
              control EC2.19.",
     bad: "\
@@ -98,7 +99,8 @@ fn check_listeners(cx: &Context<'_>, findings: &mut Findings) {
                 )
                 .here(format!("`{}` is internet-facing and has no `groups`", balancer.name))
                 .why(server.danger)
-                .help("write `scheme: internal`, or add a group that allows only your users' network"),
+                .help("write `scheme: internal`, or add a group that allows only your users' network")
+                .warning_if(server.is_only_ssh(ports)),
             );
         }
     }
@@ -138,10 +140,12 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
             continue;
         };
         let message = format!("the whole internet may reach {} ({})", wire.ports, server.what);
-        let places = open.entry((message, server.danger, cx.allowed(&LINT, flow.span))).or_default();
+        let places = open
+            .entry((message, server.danger, server.is_only_ssh(wire.ports), cx.allowed(&LINT, flow.span)))
+            .or_default();
         places.insert(flow.span);
     }
-    for ((message, danger, _), places) in open {
+    for ((message, danger, is_only_ssh, _), places) in open {
         let mut places = places.into_iter();
         let Some(first) = places.next() else { continue };
         findings.push(
@@ -151,7 +155,8 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
                 .help(
                     "move the entry to an endpoint with your users' network, as in `addresses: 203.0.113.0/24`. If their \
                      addresses change, write `allow: {world-open: REASON}` in this endpoint",
-                ),
+                )
+                .warning_if(is_only_ssh),
         );
     }
 }
@@ -164,6 +169,7 @@ pub(super) struct Open<'a> {
     /// The port descriptions, with well-known ports first.
     what: BTreeSet<(bool, String)>,
     danger: Option<&'static str>,
+    is_only_ssh: bool,
 }
 
 /// Returns all exposures of private ports.
@@ -191,9 +197,11 @@ fn open_by<'a>(cx: &Context<'_>, exposures: &'a [Exposure]) -> Vec<Open<'a>> {
                 everywhere: false,
                 what: BTreeSet::new(),
                 danger: None,
+                is_only_ssh: true,
             });
             open.everywhere |= [exposure.v4, exposure.v6].contains(&Extent::Everywhere);
             open.what.insert((first.is_none(), what));
+            open.is_only_ssh &= first.is_some_and(|server| server.is_only_ssh(ports));
             open.danger = open.danger.or(first.map(|one| one.danger));
         }
     }
@@ -217,7 +225,8 @@ fn check_parts(document: &Document, findings: &mut Findings) {
             LINT.finding(format!("the whole internet may reach {ports} ({})", danger.what), rule.span)
                 .here(format!("{ports} from {}", peer.value))
                 .why(danger.danger)
-                .help("restrict the rule to your users' network, as in `203.0.113.0/24`"),
+                .help("restrict the rule to your users' network, as in `203.0.113.0/24`")
+                .warning_if(danger.is_only_ssh(ports)),
         );
     }
 }
@@ -243,7 +252,8 @@ fn finding(cx: &Context<'_>, open: &Open<'_>, rules: &[RuleId]) -> Option<Diagno
     let mut finding = LINT
         .finding(format!("{extent} may reach {}", list(&what)), written.place(rule))
         .here(words(rule, written))
-        .why(open.danger.unwrap_or("only connections inside the cluster use this port"));
+        .why(open.danger.unwrap_or("only connections inside the cluster use this port"))
+        .warning_if(open.is_only_ssh);
     for (other, place) in rules.iter().skip(1).take(4) {
         finding = finding.also(place.place(other), format!("together with {}", words(other, place)));
     }

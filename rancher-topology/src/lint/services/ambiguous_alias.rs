@@ -9,7 +9,7 @@ use crate::wording::words;
 
 pub(super) const LINT: Lint = Lint {
     id: "ambiguous-alias",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A service uses a host name that belongs to two services in its networks.",
     reason: "Docker answers with the address of either container. If two applications each have a `db` and share a \
              network, one of them can write to the database of the other.",

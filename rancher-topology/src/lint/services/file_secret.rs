@@ -6,7 +6,7 @@ use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "file-secret",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "The text of a configuration file contains a password or a key.",
     reason: "Many people can read the topology file and the rendered files, and a committed secret stays in the \
              history. A program can instead read the secret from an environment variable, or from a file that exists \

@@ -6,7 +6,7 @@ use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
     id: "job-on-each-node",
-    severity: Severity::Note,
+    severity: Severity::Error,
     summary: "A job runs on each node of a pool.",
     reason: "Each node has its own timer, so every node runs the job. A service with `job: true` and no `placement` also \
              runs on every node. That is correct for a job that cleans up its own node. A job that sends mail or writes \

@@ -7,7 +7,7 @@ use crate::topology::{ServiceNetwork, StartedBy};
 
 pub(super) const LINT: Lint = Lint {
     id: "job-undeclared",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "`after` names a service with `restart: \"no\"`, but does not wait for it to finish.",
     reason: "For an ordinary service, `after` waits only until the service has started. An application then serves \
              requests while its migration still runs, and also after the migration has failed. `after` on a job \

@@ -5,21 +5,31 @@ use super::places::{Kind, Place, check_places};
 use super::shell::{Quoting, Reader, quoting};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Found, Lint};
+use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "doubled-dollar",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A value escapes a dollar sign as `$$`, as in a compose file.",
     reason: "Compose turns `$$` into `$`, but a topology file keeps both characters. A shell reads them as its \
-             process id, so `$$PASSWORD` becomes `1PASSWORD`. A password hash with doubled signs matches no password.",
+             process id, so `$$PASSWORD` becomes `1PASSWORD`. A password hash with doubled signs matches no password. \
+             In a text without a password, a key or a hash, this is only a warning.",
     source: "Compose Specification, \"Interpolation\"; POSIX, \"Special Parameters\".",
     bad: "\
 services:
-  worker: {image: worker:2.1.0, placement: node, command: [sh, -c, 'exec worker --name \"$$HOSTNAME\"']}
+  worker:
+    image: worker:2.1.0
+    placement: node
+    command: [sh, -c, 'exec worker --token \"$$TOKEN\"']
+    environment: {TOKEN: {secret: TOKEN}}
 ",
     good: "\
 services:
-  worker: {image: worker:2.1.0, placement: node, command: [sh, -c, 'exec worker --name \"$HOSTNAME\"']}
+  worker:
+    image: worker:2.1.0
+    placement: node
+    command: [sh, -c, 'exec worker --token \"$TOKEN\"']
+    environment: {TOKEN: {secret: TOKEN}}
 ",
     found: Found::Whole(|cx, findings| check_places(cx, findings, look)),
     inputs: &[],
@@ -39,7 +49,8 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
             Reader::Shell => "a shell reads `$$` as its process id",
             _ => "only a compose file needs `$$` for one dollar sign",
         })
-        .help("write one `$`");
+        .help("write one `$`")
+        .warning_if(!concerns_a_secret(place, &doubled));
     let mut texts = place.texts.iter().zip(&doubled);
     let is_safe = texts.all(|((text, reader), all)| all.iter().all(|at| is_certain(text, *reader, *at)));
     Some(match edit {
@@ -47,6 +58,18 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
         Some(edit) => finding.suggest(vec![edit]),
         None => finding,
     })
+}
+
+/// Returns whether a place has a hash with doubled signs, or names a secret.
+fn concerns_a_secret(place: &Place<'_>, doubled: &[Vec<usize>]) -> bool {
+    let has_hash =
+        |text: &str, all: &[usize]| all.iter().any(|at| hash(&text[..*at], &text[*at..]).is_some());
+    let names_secret = |text: &str| {
+        text.split(|sign: char| !sign.is_ascii_alphanumeric() && !"_-".contains(sign))
+            .any(secret::suggests_one)
+    };
+    secret::suggests_one(place.name)
+        || place.texts.iter().zip(doubled).any(|((text, _), all)| has_hash(text, all) || names_secret(text))
 }
 
 /// Returns whether a `$$` cannot be meant as it is. `/tmp/a.$$x` can be a process id, and `$$ecret` a password.

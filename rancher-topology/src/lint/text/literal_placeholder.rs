@@ -12,12 +12,12 @@ use crate::scalar::interpolation::{Part, misspelt, parts};
 
 pub(super) const LINT: Lint = Lint {
     id: "literal-placeholder",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A Compose, shell or template placeholder reaches the program as literal text.",
     reason: "Nothing replaces `${NAME}`, `$NAME`, `$(command)`, `{{ name }}` or ERB in a topology file, and a command runs \
              without a shell unless it starts one. The placeholder itself then becomes the password, without any error. \
              In a configuration file, only the values of secrets are checked. If the program expands the text itself, \
-             accept the finding with `allow`.",
+             accept the finding with `allow`. A placeholder that stands for no secret is only a warning.",
     source: "Compose Specification, \"Interpolation\"; Dockerfile reference, \"Shell and exec form\".",
     bad: "\
 services:
@@ -48,6 +48,7 @@ struct Literal<'t> {
     written: &'t str,
     at: Placeholder<'t>,
     meant: Meant,
+    is_for_secret: bool,
 }
 
 /// The author's likely intention.
@@ -70,7 +71,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 .help(or_generate(
                     "write the value itself. Values that differ belong under `environments`",
                     written,
-                )),
+                ))
+                .warning_if(!secret::suggests_one(key.name())),
         );
     }
 }
@@ -127,7 +129,9 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
                 Reader::Other => false,
             };
             if stays {
-                all.push(Literal { position, written: &text[at.range.clone()], meant: site.meant(), at });
+                let meant = site.meant();
+                let is_for_secret = matches!(meant, Meant::Secret(..)) || site.holds_a_secret();
+                all.push(Literal { position, written: &text[at.range.clone()], meant, at, is_for_secret });
             }
         }
     }
@@ -138,7 +142,9 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     {
         return None;
     }
-    Some(finding(place, first, &all))
+    // The error has to name a placeholder that causes it.
+    let worst = all.iter().find(|literal| literal.is_for_secret).unwrap_or(first);
+    Some(finding(place, worst, &all).warning_if(!worst.is_for_secret))
 }
 
 fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagnostic {

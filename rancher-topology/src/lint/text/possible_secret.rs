@@ -4,16 +4,16 @@ use super::other_keys::other_texts;
 use super::places::{Kind, Place, check_places};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::resolve::secret;
+use crate::resolve::secret::{self, Evidence};
 
 pub(super) const LINT: Lint = Lint {
     id: "possible-secret",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A variable, an option, a label or a URL seems to contain a key or a password.",
     reason: "Many people can read the topology file and the rendered files, and a committed secret stays in the \
              history. This lint looks for weaker evidence than `literal-secret`: names such as `APP_KEY` and \
              `SECRET_KEY_BASE`, a random value under a related name, a private key, the tokens of well-known \
-             providers, and credentials in a URL under any key.",
+             providers, and credentials in a URL under any key. A value that only looks random is a warning.",
     source: "The Twelve-Factor App, \"Config\"; CWE-312.",
     bad: "\
 services:
@@ -35,13 +35,18 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     check_other_keys(cx, findings);
     let logging = cx.document.services.values().filter_map(|spec| spec.logging.as_ref());
     for (name, value) in logging.chain(&cx.document.logging).flat_map(|logging| &logging.options) {
-        if secret::in_variable(name, value) || secret::is_possible(name, value) {
+        if let Some(evidence) = evidence_in_setting(name, value) {
             let message = format!("the logging option `{}` seems to contain a plaintext secret", name.value);
             findings.push(LINT.finding(message, value.span).why(WHY).help(
                 "set the driver and its options in /etc/docker/daemon.json on the nodes, and write `logging: {}`",
-            ));
+            ).warning_if(evidence == Evidence::Weak));
         }
     }
+}
+
+/// Judges a setting that `literal-secret` does not check.
+fn evidence_in_setting(name: &str, value: &str) -> Option<Evidence> {
+    if secret::in_variable(name, value) { Some(Evidence::Strong) } else { secret::evidence(name, value) }
 }
 
 /// The mappings in which the user chooses the keys, so that a name can show a secret.
@@ -57,9 +62,10 @@ const FREE_KEYS: [&str; 6] = [
 fn check_other_keys(cx: &Context<'_>, findings: &mut Findings) {
     for (key, text) in other_texts(cx.document) {
         let name = key.name();
-        let is_named = FREE_KEYS.iter().any(|path| key.is_below(path))
-            && (secret::in_variable(name, text) || secret::is_possible(name, text));
-        if key.is_below("logging options") || !(is_named || secret::shows_itself(text)) {
+        let is_free = FREE_KEYS.iter().any(|path| key.is_below(path));
+        let evidence = if is_free { evidence_in_setting(name, text) } else { None };
+        let (is_named, shows_itself) = (evidence.is_some(), secret::shows_itself(text));
+        if key.is_below("logging options") || !(is_named || shows_itself) {
             continue;
         }
         let finding = if key.is("services * build context") || key.is("services * build dockerfile") {
@@ -76,7 +82,7 @@ fn check_other_keys(cx: &Context<'_>, findings: &mut Findings) {
             LINT.finding(format!("`{}` seems to contain a plaintext secret", name.escape_debug()), text.span)
                 .help(format!("{help}; if it is no secret, accept this finding with `allow`"))
         };
-        findings.push(finding.why(WHY));
+        findings.push(finding.why(WHY).warning_if(evidence == Some(Evidence::Weak) && !shows_itself));
     }
 }
 
@@ -111,12 +117,12 @@ fn look_for_known_form(place: &Place<'_>) -> Option<Diagnostic> {
 }
 
 fn look(place: &Place<'_>) -> Option<Diagnostic> {
-    let name = match (place.kind, &place.texts[..]) {
+    let (name, evidence) = match (place.kind, &place.texts[..]) {
         (Kind::Variable | Kind::BuildArgument, [(text, _)]) if secret::in_variable(place.name, text) => {
             return None;
         }
         (Kind::Variable | Kind::Label | Kind::SecretLabel | Kind::BuildArgument, [(text, _)]) => {
-            secret::is_possible(place.name, text).then_some(place.name)?
+            (place.name, secret::evidence(place.name, text)?)
         }
         (Kind::Command, _) => option(place)?,
         _ => return None,
@@ -131,18 +137,19 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     Some(
         LINT.finding(format!("{} seems to contain a plaintext secret", place.title()), place.span)
             .why(WHY)
-            .help(format!("{help}; if it is no secret, accept this finding with `allow`")),
+            .help(format!("{help}; if it is no secret, accept this finding with `allow`"))
+            .warning_if(evidence == Evidence::Weak && look_for_known_form(place).is_none()),
     )
 }
 
-/// Returns the first option of a command whose value seems to be a secret.
-fn option<'t>(place: &Place<'t>) -> Option<&'t str> {
+/// Returns the option of a command whose value is most likely a secret.
+fn option<'t>(place: &Place<'t>) -> Option<(&'t str, Evidence)> {
     let command: Vec<String> = place.texts.iter().map(|(text, _)| (*text).to_owned()).collect();
     let words: Vec<&str> = place.texts.iter().flat_map(|(text, _)| text.split_whitespace()).collect();
-    let found = words.iter().enumerate().find_map(|(at, word)| {
+    let found = words.iter().enumerate().filter_map(|(at, word)| {
         let next = words.get(at + 1).filter(|next| word.starts_with('-') && !next.starts_with('-'));
         let (name, value) = word.split_once('=').or_else(|| Some((*word, *next?)))?;
-        secret::is_possible(name, value).then_some(name)
+        Some((name, secret::evidence(name, value)?))
     });
-    found.filter(|_| !secret::in_command(&command))
+    found.min_by_key(|(_, evidence)| *evidence == Evidence::Weak).filter(|_| !secret::in_command(&command))
 }

@@ -10,7 +10,7 @@ use crate::scalar::interpolation::{Part, SecretReference, parts, secrets};
 
 pub(super) const LINT: Lint = Lint {
     id: "secret-encoding",
-    severity: Severity::Note,
+    severity: Severity::Error,
     summary: "A secret in a URL, a JSON file or a shell script has no encoding.",
     reason: "The node inserts the value as it is. A `/` or `@` then ends the password of a URL, a quote ends a JSON \
              string, and a shell expands `$`. A value of letters and digits is the same with and without encoding.",

@@ -8,7 +8,7 @@ use crate::scalar::interpolation::{Part, SecretReference, parts};
 
 pub(super) const LINT: Lint = Lint {
     id: "secret-in-quotes",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A secret with the encoding `shell` is enclosed in quotes.",
     reason: "The encoding adds single quotes. Inside double quotes, the added quotes become part of the password. \
              Inside single quotes, they end the quoting, and the shell expands the value.",

@@ -10,7 +10,7 @@ use crate::resolve::secret;
 
 pub(super) const LINT: Lint = Lint {
     id: "unknown-tag",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A value has a YAML tag that means nothing here.",
     reason: "Other tools use tags such as `!secret`, `!vault`, `!include` and `!env` to fetch a value. A topology file \
              ignores the tag, so the text after it becomes the value. The tags of YAML's core schema, such as \

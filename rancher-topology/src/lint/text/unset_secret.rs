@@ -14,7 +14,7 @@ use crate::topology::{StartedBy, contains};
 
 pub(super) const LINT: Lint = Lint {
     id: "unset-secret",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A service reads a secret from a variable or a file that it does not have.",
     reason: "Compose fills in `${PASSWORD}` from `.env` before the container starts. With a topology file, the \
              shell expands it instead, and sees only the service's own variables. The password is then empty, or \

@@ -48,7 +48,10 @@ resource "aws_instance" "mgmt-host" {
     volume_type = "gp3"
     volume_size = 50
     encrypted   = true
-    tags        = local.topology_tags
+    tags        = merge(local.topology_tags, { Name = each.key })
+
+    # Services store data on this volume, so it outlives its machine.
+    delete_on_termination = false
   }
 
   # Require IMDSv2 tokens. A hop limit of 1 keeps tokens from reaching containers.
@@ -62,7 +65,7 @@ resource "aws_instance" "mgmt-host" {
   tags = merge(local.topology_tags, { Name = each.key, Pool = "mgmt-host", OperatingSystem = "centos-7" })
 
   lifecycle {
-    # Changing these arguments would replace a running node and delete its disk. Some change without an edit:
+    # Changing these arguments would replace a running node with an empty one. Some change without an edit:
     # a newer image is published, and a stopped node has no public address. To apply a change on purpose, replace the
     # nodes one by one:
     #   terraform apply -replace='aws_instance.mgmt-host["NODE"]'

@@ -1057,18 +1057,16 @@ last_starts() {
 }
 
 resume_service() {
-    local row rows name due code=0
+    local name due rows code=0
     [ -e "$WORK/paused" ] || return 0
-    mapfile -t rows < <(tac "$WORK/paused")
     # An empty file stands for the service alone.
-    [ "${#rows[@]}" -gt 0 ] || rows=("${CONTAINER:-$UNIT}")
+    rows=$(tac "$WORK/paused")
     rm "$WORK/paused"
-    for row in ${rows[@]+"${rows[@]}"}; do
-        read -r name due <<<"$row"
+    while read -r name due; do
         if is_unit "$name"; then systemctl start "$name"; else docker start "$name" >/dev/null; fi || { echo "$name cannot be started again" >&2 && code=1; }
         # A stopped timer skips its run, and would do so each night if the job has the time of the backup.
         if [ -n "$due" ] && [ "$due" -le "$(date +%s)" ]; then systemctl start --no-block "${name%.timer}.service" || code=1; fi
-    done
+    done <<<"${rows:-${CONTAINER:-$UNIT}}"
     return "$code"
 }
 

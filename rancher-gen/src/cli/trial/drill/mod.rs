@@ -149,7 +149,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let project = args.sources.project(&args.input);
     let (source, report) = args.input.report(Some(&project))?;
     let topology = deploy::without_errors(&source, report)?;
-    project.check_builds(&topology)?;
+    args.sources.check_builds(&args.input, &topology)?;
     let templates = render::templates(args.templates.as_deref())?;
     let version = Version::new(topology, source.text.clone(), &Arc::new(templates))?;
     let trial = Trial::enter(&args.input, version.topology())?;

@@ -298,6 +298,11 @@ impl<'a> Transition<'a> {
             match change.risk {
                 // The folders that the nodes report decide about these.
                 DataRisk::OtherNode { .. } | DataRisk::OtherFolder { .. } if change.folder.is_some() => {}
+                // A node reports an anonymous volume only for a service without any folder, and no data inside a container.
+                DataRisk::OtherFolder { target: Some(_) } if !options.leave.contains(&name) => {
+                    let obstacle = Obstacle::new(Refusal::DataElsewhere, message);
+                    plan.refuse(obstacle.unless("When the data is copied", Consent::Leave(name)));
+                }
                 DataRisk::OtherHostName if !options.leave.contains(&name) => {
                     let obstacle = Obstacle::new(Refusal::DataFormat, message);
                     plan.refuse(obstacle.unless("When the data is ready", Consent::Leave(name)));

@@ -11,6 +11,7 @@ use super::{backups, container_firewall, jobs, replacements, resumed, sites, sta
 use crate::answers::failure::words::listed;
 use crate::deploy::history::{Deployment, History, Record, is_too_large_to_keep, split_image};
 use crate::deploy::plan::{PlanInput, Schedule};
+use crate::deploy::refusal::{Obstacle, Refusal};
 use crate::deploy::report::Plan;
 use crate::deploy::request::Source;
 use crate::deploy::survey::{Machine, Survey, copies, differences};
@@ -39,7 +40,7 @@ pub(in crate::deploy::plan) fn add(input: PlanInput<'_>, schedule: &mut Schedule
     add_passwords(input, plan);
     if plan.changes_nodes() && !input.request.is_rollback() && !input.request.restores_from(&Source::SetAside)
     {
-        plan.warnings.extend(older_file(input));
+        check_for_older_file(input, plan);
     }
     plan.warnings.extend(sites::warnings(input));
     plan.notes.extend(certificates::note(input));
@@ -198,11 +199,18 @@ fn add_secrets(input: PlanInput<'_>, plan: &mut Plan) {
             plan.notes.push(format!("these secrets get a new value: {names}"));
         }
     }
+    let accepts_old_values = input.options.accepts(Refusal::OldSecret);
     for name in reverted {
-        plan.warnings.push(format!(
-            "{} goes back to a value that an earlier deployment has replaced. Check that your secrets are up to date",
-            differences::secret(topology, name)
-        ));
+        let name = differences::secret(topology, name);
+        let problem = format!("{name} goes back to a value that an earlier deployment has replaced");
+        if accepts_old_values {
+            plan.warnings.push(problem);
+        } else {
+            let reason = format!("{problem}.\nCheck that your secrets are up to date.");
+            plan.refuse(
+                Obstacle::new(Refusal::OldSecret, reason).unless_accepted("To use the earlier value"),
+            );
+        }
     }
     plan.warnings.extend(differences::secrets(topology, &states));
 }
@@ -241,7 +249,18 @@ fn started_without(old: &Topology, service: &Service, secret: &str) -> bool {
     namesakes.any(|id| initial_secrets(old, id).iter().all(|name| name.as_str() != secret))
 }
 
-/// Returns a warning if the file seems to be older than the last deployment.
+/// Refuses a stale checkout. An earlier image or file alone is a warning, because that is also how a revert looks.
+fn check_for_older_file(input: PlanInput<'_>, plan: &mut Plan) {
+    let Some(problem) = older_file(input) else { return };
+    if input.survey.is_behind && !input.options.accepts(Refusal::StaleCheckout) {
+        let reason = format!("{problem}.");
+        plan.refuse(Obstacle::new(Refusal::StaleCheckout, reason).unless_accepted("To undo that deployment"));
+    } else {
+        plan.warnings.push(problem);
+    }
+}
+
+/// Describes the sign that the file is older than the last deployment.
 fn older_file(input: PlanInput<'_>) -> Option<String> {
     let history = &input.survey.history;
     let newest = history.deployments.first()?;

@@ -96,12 +96,12 @@ fn serve_shows_no_file_with_the_value_of_a_secret() {
     for (settings, shown) in [
         (format!("{container}, {file}"), "compose.yaml"),
         (format!("run: /usr/bin/app, placement: app, {file}"), "compose.yaml"),
-        (format!("{container}, environment: {{ENCRYPTION_KEY: {PASSWORD}}}"), "iptables/rules.v4"),
+        (format!("{container}, environment: {{ENCRYPTION_KEY: {PASSWORD}}}"), "iptables/chains.v4"),
         (
             format!(
                 "{container}, environment: {{DB_PASSWORD: {PASSWORD}}}, allow: {{literal-secret: only a test}}"
             ),
-            "iptables/rules.v4",
+            "iptables/chains.v4",
         ),
     ] {
         let files = served_files(&format!("{SITE}  extra: {{{settings}}}\n"));

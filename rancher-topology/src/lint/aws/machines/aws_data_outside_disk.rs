@@ -8,10 +8,10 @@ use crate::product::stored_data;
 
 pub(super) const LINT: Lint = Lint {
     id: "aws-data-outside-disk",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "A pool has a data disk, and a service stores data elsewhere.",
     reason: "Only the folder in `mount` is on the data disk. All other folders are on the root volume, which has no \
-             snapshots and is deleted with the machine. Named volumes are in `/var/lib/docker/volumes`.",
+             snapshots, and which a new machine does not get. Named volumes are in `/var/lib/docker/volumes`.",
     source: "Amazon EC2 User Guide, \"Preserve data when an instance is terminated\".",
     bad: "\
 network: {name: lab, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
@@ -49,7 +49,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     service.span,
                 )
                 .also(disk.span, format!("mounted at {}", disk.mount))
-                .why("this data is deleted with the machine")
+                .why("a new machine starts without this data")
                 .help("store it below the folder in `mount`, or allow this finding if the data can be lost"),
             );
         }

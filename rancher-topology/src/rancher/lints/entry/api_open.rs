@@ -9,7 +9,7 @@ use crate::scalar::{PortNumber, Traffic};
 
 pub(super) const LINT: Lint = Lint {
     id: "rancher-1-api-open",
-    severity: Severity::Warning,
+    severity: Severity::Error,
     summary: "Port 18080 of the nodes is open to the internet.",
     reason: "Port 18080 bypasses the load balancer and serves the whole API over plain HTTP. Passwords and keys cross \
         the internet unencrypted. Until access control is set up, the first visitor becomes administrator. The port \

@@ -144,7 +144,7 @@ leads_out() { # INTERFACE, with OUTER
 }
 
 # Name patterns of the guest interfaces, which the rules skip. `+` matches any suffix.
-GUESTS=$(sed -n "s/^-A $CHAIN -i \([^ ]*\) -j RETURN\$/\1/p" "$HERE/rules.v4")
+GUESTS=$(sed -n "s/^-A $CHAIN -i \([^ ]*\) -j RETURN\$/\1/p" "$HERE/chains.v4")
 
 matches() { # INTERFACE PATTERNS: succeeds if the name matches one of the patterns
     local pattern
@@ -789,7 +789,7 @@ load_files() {
     for name in $SETS; do
         file=$(set_file "$name") && load_set "$name" "$file" || return 1
     done
-    for family in $FAMILIES; do replace "$family" "$HERE/rules.v$family" || return 1; done
+    for family in $FAMILIES; do replace "$family" "$HERE/chains.v$family" || return 1; done
     drop_sets_but "$SETS"
     connect_containers || return 1
     note_loaded
@@ -841,7 +841,7 @@ load() { # [--way-back SECONDS]
 # Prints the loaded rules, with each DROP replaced by a jump to the rules of this folder.
 union() { # FAMILY
     local new asked="\\1 -j $ADDED"
-    new=$(for_this_host "$HERE/rules.v$1" | sed "s/^\(:\|-A \)$CHAIN/\1$ADDED/; s/ -\([jg]\) $CHAIN\([^ ]*\)\$/ -\1 $ADDED\2/
+    new=$(for_this_host "$HERE/chains.v$1" | sed "s/^\(:\|-A \)$CHAIN/\1$ADDED/; s/ -\([jg]\) $CHAIN\([^ ]*\)\$/ -\1 $ADDED\2/
         s/ --match-set \(rgen-[^ ]*\) / --match-set \1.add /")
     # On a bridge, a packet has to pass both chains.
     case $new in *":$ADDED-BR "*) asked="$asked\\n\\1 -j $ADDED-BR" ;; esac
@@ -1041,7 +1041,7 @@ check() {
         set_file "$name" >/dev/null || failed=1
         if ! has_set "$name"; then ipset create "$name" hash:net && created="$created $name"; fi
     done
-    for family in $FAMILIES; do restore "$family" "$HERE/rules.v$family" --test || failed=1; done
+    for family in $FAMILIES; do restore "$family" "$HERE/chains.v$family" --test || failed=1; done
     for name in $created; do ipset destroy "$name"; done
     # The kernel keeps a set that a loaded rule uses.
     if [ -n "${SERVICE_NETWORK-}" ] && [ ! -e "$STATE/routed" ]; then destroy_container_sets; fi
