@@ -120,16 +120,16 @@ fn the_password_of_a_cache_is_checked_and_its_changes_are_announced() {
 
 #[test]
 fn a_replaced_node_loses_only_the_data_outside_its_disk() {
+    let to_arm = |text: &str| text.edited("    count: 2", "    count: 2\n    instance-type: m7g.large");
+    let told = Project::new().compare(&["plan"], &production(), &to_arm(&production()));
+    assert_says(&told, "with their root volumes and without their data disks");
+
     let old = format!(
         "{}  cache: {{image: \"example.com/cache:1\", placement: web, volumes: \"cache:/data\"}}\n",
         production()
     );
-    let told = Project::new().compare(
-        &["plan"],
-        &old,
-        &old.edited("    count: 2", "    count: 2\n    instance-type: m7g.large"),
-    );
-    assert_says(&told, "with their root volumes and without their data disks");
+    let told = Project::new().compare(&["plan"], &old, &to_arm(&old));
+    assert_says(&told, "these nodes are replaced: web-1, web-2");
     assert_says(&told, "data loss: cache. Back");
     assert_says(&told, r#"-target='aws_volume_attachment.web["web-1"]'"#);
 }

@@ -169,7 +169,8 @@ fn recreated_containers_are_listed() {
     assert!(image.out.contains(text), "{}", image.out);
 
     // A tree whose containers are on Docker's default bridge moves to the network of the services.
-    let web = |network: &str| format!("{OLD}  web: {{image: 'web:1', placement: box-1{network}}}\n");
+    let allow = "allow: {data-without-volume: A test, product-peers: A test}";
+    let web = |network: &str| format!("{OLD}  web: {{image: 'web:1', placement: box-1{network}}}\n{allow}");
     let folder = tempfile::tempdir().unwrap();
     let render = |network: &str, arguments: &[&str]| {
         fs::write(folder.path().join("small.yaml"), web(network)).unwrap();

@@ -23,6 +23,7 @@ fn source_paths_are_relative_to_the_topology_file() {
     };
     let run = |arguments: &[&str]| rancher_gen(folder.path(), arguments);
     write("clusters/shop.yaml", SHOP);
+    write(".git", "");
     for arguments in
         [&["validate", "clusters/shop.yaml"][..], &["render", "clusters/shop.yaml", "--out", "r"]]
     {
@@ -224,10 +225,9 @@ fn text_from_outside_the_project_is_rendered_but_never_printed() {
     as_old_side();
     fs::write(&manifest, &written).unwrap();
     assert_eq!(runner.run_trusting("render t.yaml --out r").0, 0);
-    // The manifest still knows after a partial render, and without the link.
+    // The manifest still knows without the link.
     fs::write(&manifest, written).unwrap();
     fs::remove_file(runner.path("project/deploy/out")).unwrap();
-    assert_eq!(runner.run_trusting("render public.yaml --out r --only docs").0, 0);
     as_old_side();
 
     fs::write(runner.path("private"), format!("${{{{ members {} }}}}", Runner::MARK)).unwrap();

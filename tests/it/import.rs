@@ -420,6 +420,13 @@ fn a_new_node_gets_the_networks_and_the_labels() {
     }
 }
 
+/// Returns the ids of the findings in an imported file, without the one about SSH that each of them accepts.
+fn found_or_allowed(text: &str) -> Vec<&'static str> {
+    let report = validate(text);
+    let all = report.findings.iter().chain(report.allowed.iter().map(|allowed| &allowed.finding));
+    all.map(|finding| finding.id).filter(|id| *id != "world-open").collect()
+}
+
 #[test]
 fn no_finding_repeats_a_guess() {
     for (first, expected) in [("backend", &[][..]), ("db-migrate", &["job-undeclared"])] {
@@ -429,7 +436,7 @@ fn no_finding_repeats_a_guess() {
         );
         fs::write(folder.path().join("compose.yaml"), file).unwrap();
         let text = rancher_gen(folder.path(), &["import", "--out", "-"]).out;
-        assert_eq!(validate(&text).findings.iter().map(|own| own.id).collect::<Vec<_>>(), expected, "{text}");
+        assert_eq!(found_or_allowed(&text), expected, "{text}");
         assert_eq!(text.matches("Compose's default").count(), 1);
     }
 }
@@ -451,7 +458,7 @@ fn findings_are_about_real_risks() {
         ("image: 'a:1', ports: ['80:80', '8080:80']", "publish-closed", false),
     ] {
         let text = import(&format!("services: {{a: {{{keys}}}}}")).text;
-        assert_eq!(validate(&text).findings.iter().any(|own| own.id == lint), is_found, "{text}");
+        assert_eq!(found_or_allowed(&text).contains(&lint), is_found, "{text}");
     }
 }
 

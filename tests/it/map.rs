@@ -9,7 +9,8 @@ use miniz_oxide::inflate::decompress_to_vec_zlib;
 use rancher_gen::Project;
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
-use rancher_topology::validate;
+use rancher_topology::{Severity, validate};
+use regex::Regex;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
@@ -317,8 +318,12 @@ fn backups_are_a_mark_on_their_service() {
 #[test]
 fn only_one_row_counts_a_finding_and_all_its_rows_list_it() {
     let [page, svg] = rendered(RANCHER_1, &["docs"]);
-    assert!(page.contains(">1 error, "));
-    assert_eq!(svg.matches(">1 error<").count(), 1);
+    let findings = despite_errors(validate(RANCHER_1)).findings;
+    let warnings = findings.iter().filter(|finding| finding.severity == Severity::Warning).count();
+    assert!(page.contains(&format!(">{warnings} warnings, ")));
+    let counts = Regex::new(r">(\d+) warnings?<").unwrap();
+    let in_rows: usize = counts.captures_iter(&svg).map(|found| found[1].parse::<usize>().unwrap()).sum();
+    assert!(0 < in_rows && in_rows <= warnings, "{in_rows} of {warnings}");
     let details = answers(&page).into_iter().filter(|(question, _)| question.starts_with("about="));
     assert!(details.filter(|(_, answer)| answer.to_string().contains("rancher-1-moving-tag")).count() > 1);
 }

@@ -261,7 +261,7 @@ fn only_new_errors_stop_a_plan() {
     assert!(!plan(&broken, &broken.edited("app:1.0", "app:2"), &[]).out.contains("# STOP"));
     let folder = tempfile::tempdir().unwrap();
     let ran = rancher_gen_fed(folder.path(), &["render", "-", "--out", "out"], &broken);
-    assert!(ran.err.ends_with("will not work until the errors are fixed\n"), "{}", ran.err);
+    assert!(ran.code == Some(1) && ran.err.contains("nothing was written"), "{}", ran.err);
 }
 
 #[test]

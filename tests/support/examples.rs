@@ -1,10 +1,12 @@
 //! The example topologies, and helpers that load and render them.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use rancher_gen::output::{Rendered, Selection, built_in, render_report};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::Tree;
+use rancher_topology::fix::FileEditor;
 use rancher_topology::lint::Report;
 use rancher_topology::{Severity, Topology, load, validate};
 
@@ -58,6 +60,20 @@ pub fn despite_errors(mut report: Report) -> Report {
         finding.severity = finding.severity.max(Severity::Warning);
     }
     report
+}
+
+/// Adds an `allow` for each error whose id `is_accepted`, so that the commands take the file.
+pub fn accepting(text: &str, is_accepted: impl Fn(&str) -> bool) -> String {
+    let errors = validate(text).findings.into_iter().filter(|finding| finding.severity == Severity::Error);
+    let ids: BTreeSet<&str> = errors.map(|error| error.id).filter(|id| is_accepted(id)).collect();
+    if ids.is_empty() {
+        return text.to_owned();
+    }
+    let mut file = FileEditor::parse(text).unwrap();
+    for id in ids {
+        file.set(["allow", id], "A test").unwrap();
+    }
+    file.as_str().to_owned()
 }
 
 /// Returns an example's file, or for the wiki's cluster a copy in `folder` that accepts its errors.

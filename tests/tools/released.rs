@@ -91,9 +91,9 @@ impl Release {
         for (file, (name, from, to)) in self.files().zip(self.examples) {
             let folder = tempfile::tempdir().unwrap();
             // An example can name files beside it.
-            for entry in fs::read_dir(Path::new(&file).parent().unwrap()).unwrap().map(Result::unwrap) {
-                std::os::unix::fs::symlink(entry.path(), folder.path().join(entry.file_name())).unwrap();
-            }
+            tools::run(
+                tools::program("cp").arg("-rT").arg(Path::new(&file).parent().unwrap()).arg(folder.path()),
+            );
             let text = fs::read_to_string(&file).unwrap();
             fs::write(folder.path().join("new.yaml"), text.edited_once(from, to)).unwrap();
             fs::write(folder.path().join("old.yaml"), text).unwrap();

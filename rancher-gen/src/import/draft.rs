@@ -20,6 +20,9 @@ const MOST_ROUNDS: usize = 8;
 /// The keys whose values are removed only as a whole.
 const WHOLE: [&str; 3] = ["command", "entrypoint", "probe"];
 
+/// The keys in which the import guesses values. Another value without a line, such as a new volume, has to stay.
+const GUESSED: [&str; 2] = ["listen", "traffic-to"];
+
 /// Fewer variables are easier to read in each service than under an anchor.
 const FEWEST_SHARED: usize = 3;
 
@@ -189,8 +192,11 @@ fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Fil
             entries.iter().map(|entry| (text.path(entry), entry.place)).filter(|(path, _)| path.len() > 2);
         let can_stay = error.id != "literal-secret"
             && lint(error.id).is_some_and(rancher_topology::lint::Lint::can_be_allowed);
-        match (keys.clone().find(|(_, place)| place.is_none()), keys.next()) {
-            // The import has guessed this value, so nothing of the project is lost.
+        let is_guess = |(path, place): &(Vec<usize>, Option<Place>)| {
+            place.is_none() && key_at(root, path).is_some_and(|key| GUESSED.contains(&key))
+        };
+        match (keys.clone().find(is_guess), keys.next()) {
+            // Nothing of the project is lost with a guess.
             (Some((path, _)), _) if can_stay => drop(removed.insert(path, (None, *error))),
             _ if can_stay => accepted
                 .push((text.entry(error.labels.first().map_or_else(Span::default, |own| own.span)), *error)),
@@ -245,6 +251,13 @@ fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Fil
         changed = true;
     }
     changed
+}
+
+/// Returns the key of a service that a path leads through.
+fn key_at<'v>(root: &'v Value, path: &[usize]) -> Option<&'v str> {
+    let (_, section) = root.entries().nth(*path.first()?)?;
+    let (_, service) = section.entries().nth(*path.get(1)?)?;
+    Some(service.entries().nth(*path.get(2)?)?.0)
 }
 
 /// Returns whether a container would be more exposed without the value under these keys.

@@ -243,7 +243,8 @@ impl Secrets {
                 // A dollar sign before a reference would escape it.
                 let before = before.trim_end_matches('$');
                 let value = &text[done + before.len()..range.end];
-                let plain = decoded(value).filter(|_| text[range.end..].starts_with('@'));
+                let is_in_url = text[..range.start].contains("://") && text[range.end..].starts_with('@');
+                let plain = if is_in_url { decoded(value) } else { None };
                 let wanted = self.known.get(value).cloned();
                 let wanted = wanted.as_deref().unwrap_or(if name.is_empty() { owner } else { name });
                 let name = self.name(plain.as_deref().unwrap_or(value), wanted, service);
@@ -280,11 +281,11 @@ fn reference(name: &str) -> String {
     format!("${{{{ secret {name} }}}}")
 }
 
-/// Returns the password behind one with escapes such as `%40`, if the encoding `url` gives the same text again.
+/// Returns the password of a URL without its escapes, such as `%40`, if the encoding `url` gives the same text again.
 fn decoded(value: &str) -> Option<String> {
     const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'~').remove(b'-');
     let plain = percent_decode_str(value).decode_utf8().ok()?;
-    let is_same = plain != value && utf8_percent_encode(&plain, ESCAPED).to_string() == value;
+    let is_same = utf8_percent_encode(&plain, ESCAPED).to_string() == value;
     (is_same && !plain.contains(char::is_control)).then(|| plain.into_owned())
 }
 

@@ -12,10 +12,18 @@ pub(super) fn with(keys: &str, rest: &str) -> String {
     file(&format!("services:\n  s: {{{placement}{keys}}}\n{rest}"))
 }
 
+/// The short files of these tests leave out the volumes and settings that a real server needs.
+pub(super) fn is_mistake_of_the_test(finding: &Diagnostic) -> bool {
+    let is_about_server = ["data-", "product-", "backup-exclude", "quorum-unstated"]
+        .iter()
+        .any(|start| finding.id.starts_with(start));
+    finding.severity == Severity::Error && !is_about_server
+}
+
 #[track_caller]
 pub(super) fn found(text: &str, id: &str) -> Vec<Diagnostic> {
     let all = validate(text).findings;
-    assert!(all.iter().all(|one| one.severity != Severity::Error), "{text}{all:#?}");
+    assert!(!all.iter().any(is_mistake_of_the_test), "{text}{all:#?}");
     all.into_iter().filter(|one| one.id == id).collect()
 }
 

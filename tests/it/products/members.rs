@@ -1,7 +1,8 @@
 //! The findings about the members of a cluster: their versions, ids, addresses and clients.
 
-use rancher_topology::{Severity, validate};
+use rancher_topology::validate;
 
+use super::findings::is_mistake_of_the_test;
 use crate::support::edit::Edit as _;
 use crate::support::examples::{self, rendered};
 use crate::support::fixtures::products::file;
@@ -11,7 +12,7 @@ use crate::support::fixtures::products::file;
 fn says(text: &str, id: &str, expected: &str) {
     let findings = validate(text).findings;
     let is_other_error =
-        |finding: &rancher_topology::Diagnostic| finding.severity == Severity::Error && finding.id != id;
+        |finding: &rancher_topology::Diagnostic| is_mistake_of_the_test(finding) && finding.id != id;
     assert!(!findings.iter().any(is_other_error), "{text}{findings:#?}");
     let said: Vec<String> = findings
         .iter()
@@ -101,7 +102,7 @@ fn a_virtual_address_needs_a_subnet_with_all_its_nodes() {
         ("a: 10.0.0.2, b: 10.0.3.3", "10.0.9.9", ""),
     ] {
         let rest = format!(
-            "allow: {{public-node-traffic: A test}}
+            "allow: {{public-node-traffic: A test, clear-text-traffic: A test}}
 endpoints: {{users: {{addresses: 172.20.0.0/24, traffic-to: [front, 'all:22']}}}}
 services: {{web: {{image: 'web:1.0.0', placement: all, publish: '8080:80'}}}}
 load-balancers:

@@ -1,7 +1,7 @@
 //! The values and findings that follow from `product`.
 
 use rancher_topology::product::stored_data;
-use rancher_topology::{Severity, validate};
+use rancher_topology::validate;
 
 use crate::support::edit::Edit as _;
 use crate::support::examples;
@@ -24,7 +24,8 @@ assert: [app can reach kv on 2379/tcp, app cannot reach kv on 2380/tcp, watch ca
         );
         let all = validate(&text).findings;
         assert!(
-            all.iter().all(|one| one.severity != Severity::Error && one.id != "quorum-unstated"),
+            all.iter()
+                .all(|one| !super::findings::is_mistake_of_the_test(one) && one.id != "quorum-unstated"),
             "{all:#?}"
         );
         assert_eq!(topology(&text).services[0].needed(), 2);

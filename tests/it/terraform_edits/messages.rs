@@ -51,8 +51,7 @@ fn render_compares_with_the_last_render_that_included_terraform() {
     let fewer = edited(SHOP, &[("count: 3", "count: 2")]);
     let warns = |text: &str, options: &[&str]| project.render(text, options).contains("with its disk: web-3");
     assert!(!warns(&fewer, &[]) && !warns(SHOP, &["--only", "terraform"]));
-    assert!(!warns(&fewer, &["--only", "compose"]));
-    assert!(warns(&fewer, &[]));
+    assert!(warns(&fewer, &["--only", "compose"]));
     assert!(!warns(&fewer, &[]));
     std::fs::remove_file(project.path().join("rendered/.rancher-gen/topology.yaml")).unwrap();
     assert!(project.render(SHOP, &[]).contains("does not record its previous topology"));

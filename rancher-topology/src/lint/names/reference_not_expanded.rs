@@ -18,11 +18,11 @@ pub(super) const LINT: Lint = Lint {
     source: "The rules of this program for references in text.",
     bad: "\
 services:
-  web: {image: nginx:1.29.1, placement: node, environment: {SELF: '${{ adress }}'}}
+  web: {image: nginx:1.29.1, placement: node, environment: {LOGIN: '${{ secrets.LOGIN }}'}}
 ",
     good: "\
 services:
-  web: {image: nginx:1.29.1, placement: node, environment: {SELF: '${{ address }}'}}
+  web: {image: nginx:1.29.1, placement: node, environment: {LOGIN: '${{ secret LOGIN }}'}}
 ",
     found: Found::Whole(check),
     inputs: &[],
