@@ -457,7 +457,9 @@ fn findings_are_about_real_risks() {
         ("image: 'mongo:7.0.1'", "data-without-volume", true),
         ("image: 'a:1', ports: ['80:80', '8080:80']", "publish-closed", false),
     ] {
-        let text = import(&format!("services: {{a: {{{keys}}}}}")).text;
+        let compose = format!("services: {{a: {{{keys}}}}}");
+        let Imported { ran, text, .. } = import_files(&[("compose.yaml", compose.as_bytes())], "");
+        assert_eq!(ran.code, Some(i32::from(is_found)), "{}", ran.err);
         assert_eq!(found_or_allowed(&text).contains(&lint), is_found, "{text}");
     }
 }

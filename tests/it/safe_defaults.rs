@@ -50,6 +50,11 @@ fn a_finding_is_an_error_if_it_means_lost_data_a_leak_or_a_false_answer() {
     for (text, id, severity) in [
         (with_service(DATABASE), "data-without-volume", Error),
         (with_service("image: 'app:1.0', schedule: '@daily'"), "job-on-each-node", Error),
+        (
+            with_service("image: 'mysql:8.4', placement: app, volumes: 'db:/var/lib/mysql'"),
+            "data-divided",
+            Error,
+        ),
         (open("one"), "world-open", Error),
         (open("app:22"), "world-open", Warning),
         (open("app:22-6000"), "world-open", Error),
@@ -102,6 +107,7 @@ fn a_part_of_the_outputs_leaves_no_other_one_stale() {
         write(&folder, "club.yaml", HEAD);
         run(&folder, &format!("render club.yaml --out out{first_options}"));
         write(&folder, "club.yaml", &HEAD.edited("198.51.100.0", "192.0.2.0"));
+        assert_eq!(run(&folder, "render club.yaml --out out --only compose --force").code, Some(2));
         let ran = run(&folder, "render club.yaml --out out --only compose");
         assert!(ran.code == Some(0) && ran.err.contains("iptables"), "{ran:?}");
         let rules = fs::read_to_string(folder.path().join("out/nodes/b/iptables/chains.v4")).unwrap();
@@ -110,10 +116,11 @@ fn a_part_of_the_outputs_leaves_no_other_one_stale() {
     }
 }
 
-/// The errors advise these edits, so none of them may start a running server on an empty folder.
+/// The errors advise these edits, and a rollback undoes them. Neither may start a running server on an empty folder.
 #[test]
 fn a_new_volume_or_host_name_is_refused_until_the_data_is_ready() {
     let queue = "image: 'rabbitmq:4.1.4', placement: a, volumes: 'queue:/var/lib/rabbitmq'";
+    let named = format!("{queue}, environment: {{RABBITMQ_NODENAME: rabbit}}");
     let keeper = "image: 'zookeeper:3.9.3', placement: a, volumes: ['snapshots:/data'";
     for (old, new) in [
         (DATABASE.to_owned(), format!("{DATABASE}, volumes: 'db:/var/lib/postgresql/data'")),
@@ -122,7 +129,10 @@ fn a_new_volume_or_host_name_is_refused_until_the_data_is_ready() {
             format!("{DATABASE}, volumes: 'db:/var/lib/postgresql/data'"),
         ),
         (format!("{keeper}]"), format!("{keeper}, 'log:/datalog']")),
+        (format!("{DATABASE}, volumes: 'db:/var/lib/postgresql/data'"), DATABASE.to_owned()),
+        (format!("{keeper}, 'log:/datalog']"), format!("{keeper}]")),
         (queue.to_owned(), format!("{queue}, hostname: queue")),
+        (format!("{named}, hostname: old"), format!("{named}, hostname: new")),
         (queue.to_owned(), format!("{queue}, environment: {{RABBITMQ_NODENAME: rabbit@localhost}}")),
     ] {
         let folder = tempfile::tempdir().unwrap();
@@ -130,8 +140,15 @@ fn a_new_volume_or_host_name_is_refused_until_the_data_is_ready() {
         write(&folder, "new.yaml", &with_service(&new));
         let plan = run(&folder, "plan old.yaml new.yaml").out;
         let refusals = plan.split_once("WITHOUT IT, DEPLOY REFUSES").map_or("", |(_, rest)| rest);
-        assert_eq!(refusals.matches("\n--leave one ").count(), 1, "{new}\n{plan}");
+        assert!(refusals.contains("\n--leave one "), "{new}\n{plan}");
     }
+
+    let folder = tempfile::tempdir().unwrap();
+    write(&folder, "old.yaml", &with_service(&format!("{queue}, hostname: mq")));
+    let same_name = format!("{queue}, hostname: mq, environment: {{RABBITMQ_NODENAME: rabbit@mq}}");
+    write(&folder, "new.yaml", &with_service(&same_name));
+    let plan = run(&folder, "plan old.yaml new.yaml").out;
+    assert!(plan.contains("replaces one") && !plan.contains("--leave"), "{plan}");
 }
 
 #[test]
@@ -144,7 +161,10 @@ nodes: {{app: {{first-address: 10.20.1.10, os: debian-13, engine: docker-29{pool
 services: {{one: {{{service}}}}}"
         );
         let tree = terraform_tree(&text);
-        file(&tree, "terraform/nodes-app.tf").contains("delete_on_termination = false")
+        let nodes = file(&tree, "terraform/nodes-app.tf");
+        let is_kept = nodes.contains("delete_on_termination = false");
+        assert_ne!(nodes.contains("root_block_device[0].delete_on_termination"), is_kept, "{nodes}");
+        is_kept
     };
     let disk = ", data-disk: {size: 10, mount: /srv}";
     for (pool, service, expected) in [
@@ -164,7 +184,7 @@ fn import_opens_no_database_to_the_internet() {
     let folder = tempfile::tempdir().unwrap();
     let compose = "services:
   web: {image: 'nginx:1.29.1', ports: ['80:80']}
-  db: {image: 'postgres:17.6', ports: ['15432:5432'], volumes: ['./db:/var/lib/postgresql/data']}
+  db: {image: 'postgres:17.6', ports: ['15432:5432'], volumes: ['/srv/db:/var/lib/postgresql/data']}
   cache: {image: 'redis:8.2.1', ports: ['6379:6379']}
 ";
     write(&folder, "compose.yaml", compose);
@@ -176,4 +196,24 @@ fn import_opens_no_database_to_the_internet() {
     let text = fs::read_to_string(folder.path().join("club.yaml")).unwrap();
     assert_eq!(text.matches("stays closed").count(), 2, "{text}");
     assert_eq!(run(&folder, "render club.yaml --out out").code, Some(0));
+}
+
+#[test]
+fn import_keeps_a_database_open_to_its_other_nodes_and_accepts_no_loss_of_data() {
+    let folder = tempfile::tempdir().unwrap();
+    for (project, service) in
+        [("api", "image: 'api:1.0'"), ("db", "image: 'postgres:17.6', ports: ['5432:5432']")]
+    {
+        fs::create_dir(folder.path().join(project)).unwrap();
+        write(
+            &folder,
+            &format!("{project}/compose.yaml"),
+            &format!("services: {{{project}: {{{service}}}}}"),
+        );
+    }
+    let ran = run(&folder, "import api db --node a=10.0.1.10/24 --node b=10.0.1.11/24 --out club.yaml");
+    assert!(ran.code == Some(1) && ran.err.contains("data-without-volume"), "{ran:?}");
+    for (client, code) in [("a", 0), ("internet", 1)] {
+        assert_eq!(run(&folder, &format!("reach club.yaml {client} db")).code, Some(code), "{client}");
+    }
 }

@@ -98,13 +98,16 @@ fn take_over_and_hand_back(cluster: &Cluster) {
     assert_eq!(sql("app", "insert into sold values (2); select sum(item) from sold"), "3");
     assert_eq!(cluster.run(node, "docker exec app cat /data/file"), "kept");
     cluster.run(node, "iptables -t mangle -S RANCHER-GEN-HOST");
-    for port in [22, 7000, 15432] {
-        run(cluster.stranger.command("timeout").args([
-            "20",
+    // The database is published too, but no client of it is known.
+    for (port, is_open) in [(22, true), (7000, true), (15432, false)] {
+        let mut connect = cluster.stranger.command("timeout");
+        connect.args([
+            if is_open { "20" } else { "3" },
             "bash",
             "-c",
             &format!("</dev/tcp/{address}/{port}"),
-        ]));
+        ]);
+        assert_eq!(connect.status().unwrap().success(), is_open, "{port}");
     }
 
     cluster.run(node, "! grep invalid /var/lib/rancher-gen/taken-over");

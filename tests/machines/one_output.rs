@@ -99,7 +99,7 @@ fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
     let hosts: Vec<String> =
         (0..12).map(|number| format!("p{number}: 192.0.2.{}", 50 + 2 * number)).collect();
     let pool = format!(
-        "nodes:\n  partners: {{os: debian-13, engine: none, traffic-to: 'app:7000', hosts: {{{}}}}}",
+        "allow: {{public-node-traffic: A test}}\nnodes:\n  partners: {{os: debian-13, engine: none, traffic-to: 'app:7000', hosts: {{{}}}}}",
         hosts.join(", ")
     );
     let topology = one_output_block("yaml file=shop.yaml", 0)

@@ -15,9 +15,13 @@ use crate::support::tools::{installed, run};
 
 fn config(folder: &Path, secrets: &Value) -> String {
     let mut compose = Command::new(installed("bin/docker-compose-2"));
-    let secrets =
-        secrets.as_object().into_iter().flatten().map(|(name, value)| (name, value.as_str().unwrap()));
-    run(compose.args(["config", "--format", "json"]).current_dir(folder).env_clear().envs(secrets))
+    compose.args(["config", "--format", "json"]).current_dir(folder).env_clear();
+    for (name, value) in secrets.as_object().into_iter().flatten() {
+        // The passwords in the URLs of these projects have no character to encode.
+        let value = value.as_str().unwrap();
+        compose.env(name, value).env(format!("RANCHER_GEN_URL_{name}"), value);
+    }
+    run(&mut compose)
 }
 
 /// Returns the services of a project without the differences in spelling.

@@ -15,7 +15,7 @@ pub(super) struct SourceArgs {
     /// only for files that you have reviewed
     #[arg(long, hide_short_help = true, overrides_with = "refuse_outside_sources")]
     allow_outside_sources: bool,
-    /// Also fail for a `build` from a URL. Use this for changes that you have not reviewed
+    /// In a command that builds images, also fail for a `build` from a URL. Use this for changes that you have not reviewed
     #[arg(long, hide_short_help = true)]
     refuse_outside_sources: bool,
 }
@@ -23,6 +23,11 @@ pub(super) struct SourceArgs {
 impl SourceArgs {
     /// For a command without the options.
     pub(super) const INSIDE_ONLY: Self = Self { allow_outside_sources: false, refuse_outside_sources: true };
+
+    /// Returns the option that a printed command has to repeat, after a space.
+    pub(super) const fn repeated(self) -> &'static str {
+        if self.allow_outside_sources { " --allow-outside-sources" } else { "" }
+    }
 
     /// Returns the project of a topology file. For standard input, paths start in the current folder.
     pub(super) fn project(self, input: &Input) -> SourceFiles {

@@ -184,6 +184,13 @@ fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Re
     if others.is_empty() {
         return Ok(Selection { node, ..named });
     }
+    if args.force {
+        let message = format!(
+            "--force would also overwrite edits in the folder's other outputs: {}",
+            others.join(", ")
+        );
+        return Err(Failure::said(Exit::Usage, message).and("add them to --only, or leave out --force"));
+    }
     super::tell(&format!(
         "note: the folder also has these outputs, so they are included: {}\n",
         others.join(", ")

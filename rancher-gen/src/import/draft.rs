@@ -45,9 +45,9 @@ pub(super) fn check(
     let mut closed = BTreeSet::new();
     loop {
         let mut layout = layout.clone();
-        let frame = frame(&root["services"], &mut layout);
-        let mut frame = frame.map_err(|error| Error::said(Exit::Topology, error.to_string()))?;
-        close(&mut frame, &closed);
+        let failure = |error: Box<dyn std::error::Error>| Error::said(Exit::Topology, error.to_string());
+        let mut frame = frame(&root["services"], &mut layout).map_err(failure)?;
+        close(&mut frame, &closed).map_err(failure)?;
         let mut text = Text { out: frame.to_yaml(), entries: Vec::new() };
         text.write(&root, None, 0);
         let report = validate(&text.out);
@@ -60,17 +60,19 @@ pub(super) fn check(
             continue;
         }
         files.check()?;
+        let place = |error: &Diagnostic| text.entry(error.labels.first()?.span)?.place;
         let (Some(document), Some(topology)) = (read(&text.out).document, report.topology) else {
             for error in errors {
-                let place = error
-                    .labels
-                    .first()
-                    .and_then(|label| text.entry(label.span))
-                    .and_then(|entry| entry.place);
-                files.error(place, described(error));
+                files.error(place(error), described(error));
             }
             return Err(files.failure());
         };
+        for error in errors {
+            files.doubt(
+                place(error),
+                format!("{}. `validate` shows how to fix the error {}", error.message, error.id),
+            );
+        }
         share_variables(&root["services"], &mut layout, files);
         return Ok(Checked { document, layout, topology });
     }
@@ -92,7 +94,7 @@ fn find_private_ports(
                 files.doubt(
                     None,
                     format!(
-                        "`{server}` stays closed to other hosts, because otherwise {}. If it has clients there, list it \
+                        "`{server}` stays closed to hosts outside this file, because otherwise {}. If it has clients there, list it \
                          in an endpoint with their addresses before you deploy",
                         error.message
                     ),
@@ -103,11 +105,22 @@ fn find_private_ports(
     closed.len() > known
 }
 
-fn close(frame: &mut Document, closed: &BTreeSet<String>) {
+/// Moves entries from the endpoints to the pools, because an imported client on another node can use the published port.
+fn close(frame: &mut Document, closed: &BTreeSet<String>) -> Built<()> {
+    const USUAL_TRAFFIC: [&str; 3] = ["internet:80", "internet:443", "internet:123/udp"];
     frame.endpoints.retain(|_, endpoint| {
         endpoint.value.traffic_to.0.retain(|server| !closed.contains(&server.to.to_string()));
         !endpoint.traffic_to.is_empty()
     });
+    let nodes: usize = frame.nodes.values().map(|pool| pool.hosts.len().max(1)).sum();
+    if closed.is_empty() || nodes == 1 {
+        return Ok(());
+    }
+    for pool in frame.nodes.values_mut() {
+        let servers = closed.iter().map(String::as_str).chain(USUAL_TRAFFIC);
+        pool.value.traffic_to = Some(servers.map(str::parse).collect::<Result<_, _>>()?);
+    }
+    Ok(())
 }
 
 fn described(error: &Diagnostic) -> String {
@@ -186,7 +199,8 @@ impl Text {
 /// Removes or accepts the causes of errors. Returns whether anything changed.
 fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Files) -> bool {
     let (mut removed, mut accepted) = (BTreeMap::new(), Vec::new());
-    for error in errors {
+    // Only the user knows whether data may be lost, so these errors stay in the result.
+    for error in errors.iter().filter(|error| !error.id.starts_with("data-")) {
         let entries: Vec<&Entry> = error.labels.iter().filter_map(|label| text.entry(label.span)).collect();
         let mut keys =
             entries.iter().map(|entry| (text.path(entry), entry.place)).filter(|(path, _)| path.len() > 2);

@@ -207,8 +207,8 @@ fn in_containers(
             }
         }
         if let Some(folder) = first
-            && let Some((variable, _)) = folder.named_by.and_then(|setting| setting.split_once('='))
-            && name_of_data(&old[before], variable) != name_of_data(&new[after], variable)
+            && let Some(setting) = folder.named_by
+            && name_of_data(&old[before], setting) != name_of_data(&new[after], setting)
         {
             all.push(DataChange {
                 service: after,
@@ -257,18 +257,16 @@ fn in_containers(
     all
 }
 
-/// The setting from which a server such as RabbitMQ derives the name of its data folder.
-#[derive(PartialEq)]
-enum DataName<'t> {
-    Variable(&'t EnvironmentValue),
-    HostName(Option<&'t str>),
-}
-
-fn name_of_data<'t>(service: &'t Service, variable: &str) -> DataName<'t> {
-    match service.environment.iter().find(|(name, _)| name.as_str() == variable) {
-        Some((_, value)) => DataName::Variable(value),
-        None => DataName::HostName(service.options.hostname.as_deref()),
-    }
+/// Returns the `NAME@HOST` after which RabbitMQ names its data folder. `setting` is `VARIABLE=NAME@HOST`, with the default name.
+fn name_of_data(service: &Service, setting: &str) -> Option<String> {
+    let (variable, default) = setting.split_once('=')?;
+    let name = match service.environment.iter().find(|(name, _)| name.as_str() == variable) {
+        Some((_, EnvironmentValue::Literal(name))) if name.contains('@') => return Some(name.clone()),
+        Some((_, EnvironmentValue::Literal(name))) => name,
+        Some(_) => return None,
+        None => default.split('@').next()?,
+    };
+    Some(format!("{name}@{}", service.options.hostname.as_deref().unwrap_or_default()))
 }
 
 /// The old and the new nodes of a service that moves away from its data.

@@ -2129,7 +2129,7 @@ rabbitmq:
   title: RabbitMQ
   ports:
     - {port: 4369, from: [members, operators], private: management, title: Erlang's port mapper, purpose: peer discovery (epmd)}
-    - {port: 5672, from: clients, purpose: AMQP}
+    - {port: 5672, from: clients, private: database, purpose: AMQP}
     - {port: 5671, from: clients, feature: tls, purpose: AMQP with TLS}
     - {port: 25672, from: [members, operators], private: management, title: RabbitMQ's nodes, purpose: between members and command-line tools}
     - {port: 35672-35682, from: [members, operators], feature: remote-cli, private: management, purpose: command-line tools' side of the distribution}

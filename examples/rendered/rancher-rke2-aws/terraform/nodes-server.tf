@@ -45,7 +45,7 @@ resource "aws_instance" "server" {
     volume_type = "gp3"
     volume_size = 50
     encrypted   = true
-    tags        = local.topology_tags
+    tags        = merge(local.topology_tags, { Name = each.key })
   }
 
   # Require IMDSv2 tokens. A hop limit of 1 keeps tokens from reaching containers.
@@ -64,7 +64,8 @@ resource "aws_instance" "server" {
     # nodes one by one:
     #   terraform apply -replace='aws_instance.server["NODE"]'
     # New user data would restart a node.
-    ignore_changes = [ami, associate_public_ip_address, key_name, user_data, tags["OperatingSystem"]]
+    # A root volume that once had data stays protected, because the data of a removed service is still on it.
+    ignore_changes = [ami, associate_public_ip_address, key_name, user_data, root_block_device[0].delete_on_termination, tags["OperatingSystem"]]
   }
 
   # A node downloads packages and images as soon as it boots.

@@ -195,7 +195,8 @@ impl CommonArgs {
             adopt: Vec::new(),
             take_lock: false,
             // The nodes lack the volumes of the projects in `takes-over`, which are on the real servers.
-            accept: vec!["take-over-data".to_owned()],
+            // A trial follows its one user to any branch and any secrets.
+            accept: ["take-over-data", "stale-checkout", "old-secret"].map(str::to_owned).into(),
             force: false,
             save_survey: None,
             templates,

@@ -79,8 +79,9 @@ pub(super) fn commands(planned: &Planned<'_>, tool: Tool) -> Vec<String> {
         && (planned.changes_terraform || (updates_nodes && has_bucket));
     if tool == Tool::Rendered || applies || (updates_nodes && has_certificates(planned)) {
         all.push(format!(
-            "rancher-gen render {file}{} --out {}",
+            "rancher-gen render {file}{}{} --out {}",
             environment::option(planned.new.environment.as_deref()),
+            planned.sources.repeated(),
             quoted(planned.folder)
         ));
     }
@@ -233,9 +234,10 @@ pub(super) fn update(planned: &Planned<'_>, tool: Tool) -> String {
             || planned.secrets.keys().any(|name| name.as_str() == crate::rollout::WITHHELD_SECRET);
     if let Tool::Deploy { is_complete } = tool {
         let mut command = format!(
-            "rancher-gen deploy {}{}",
+            "rancher-gen deploy {}{}{}",
             quoted(Path::new(&planned.file)),
-            environment::option(planned.new.environment.as_deref())
+            environment::option(planned.new.environment.as_deref()),
+            planned.sources.repeated()
         );
         for (is_needed, file) in
             [(is_new, "secrets.env"), (has_certificates(planned), "pki/certificates.yaml")]

@@ -89,6 +89,8 @@ struct Planned<'a> {
     is_release: bool,
     /// The path of the new topology file, for the printed commands.
     file: String,
+    /// The user's choice about sources outside the project, for the printed commands.
+    sources: SourceArgs,
     /// The rendered folder, for the printed commands.
     folder: &'a Path,
     /// The errors that only the new topology has.
@@ -131,6 +133,7 @@ pub(super) fn run(args: &Args, environment: Option<&str>) -> Result<Exit, Failur
         is_release,
         changes_folders,
         file,
+        sources: args.sources,
         folder,
         errors,
         old: &old,

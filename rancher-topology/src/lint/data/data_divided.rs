@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::diagnostic::Severity;
-use crate::document::{Product, Quorum};
+use crate::document::{Product, Provider, Quorum};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{named_or_recognised, stored_data};
 use crate::topology::{ServiceId, Topology};
@@ -28,7 +28,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "A site runs on several nodes, or on a different node from its worker, and each node has its own volume.",
     reason: "A volume belongs to one node, and a new replica starts with an empty one. The load balancer sends each request \
              to any replica. So an upload is stored on one node, and the other nodes answer 404 for it. A worker or a job \
-             with the same image and the same volume on another node never sees the upload. Likewise, several PostgreSQL \
+             with the same image and the same volume on another node never sees the upload. Likewise, several database \
              containers without replication are separate databases. The file does not show whether a volume is on a \
              network file system.",
     source: "Docker documentation, \"Volumes\": share data between machines; The Twelve-Factor App, \"Processes\".",
@@ -44,10 +44,12 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     check_databases(cx, findings);
 }
 
-/// The official image of PostgreSQL has no variable for replication. Only a command or a mounted script could set it up.
+/// These official images replicate only with a command, a mounted script, or MariaDB's variable `MARIADB_MASTER_HOST`.
 fn check_databases(cx: &Context<'_>, findings: &mut Findings) {
     for (service, written) in cx.topology.services.iter().zip(cx.document.services.values()) {
-        let is_plain = service.image_reference().is_some_and(|image| image.repository == "postgres")
+        let repository = service.image_reference().map_or("", |image| image.repository);
+        let is_plain = ["mariadb", "mongo", "mysql", "postgres"].contains(&repository)
+            && service.environment.iter().all(|(name, _)| name.as_str() != "MARIADB_MASTER_HOST")
             && service.command.is_empty()
             && written.entrypoint.is_none()
             && service.files.is_empty()
@@ -55,12 +57,19 @@ fn check_databases(cx: &Context<'_>, findings: &mut Findings) {
             && !*service.active_passive;
         if is_plain && service.placement.len() > 1 {
             let name = &service.name;
+            let mut help = "keep one node in `placement`".to_owned();
+            if repository == "postgres" && *cx.topology.network.provider != Provider::Aws {
+                let database = format!("databases: {{{name}: {{engine: postgres-17, placement: POOL}}}}");
+                help =
+                    format!("{help}. For a failover on three nodes, replace the service with `{database}`");
+            }
             findings.push(
-                LINT.finding(format!("the {} containers of `{name}` are separate databases", service.placement.len()), service.span)
-                    .why("nothing copies a row from one to the others, so clients see different data")
-                    .help(format!(
-                        "keep one node in `placement`. For a failover, replace the service with `databases: {{{name}: {{engine: postgres-17, placement: POOL}}}}`"
-                    )),
+                LINT.finding(
+                    format!("the {} containers of `{name}` are separate databases", service.placement.len()),
+                    service.span,
+                )
+                .why("nothing copies a row from one to the others, so clients see different data")
+                .help(help),
             );
         }
     }
@@ -135,7 +144,7 @@ fn check_replicas(cx: &Context<'_>, findings: &mut Findings) {
 
 /// Returns whether the instances of a service may be members of a cluster, which each need their own data.
 ///
-/// A hint is enough here, because it only prevents a warning. `change::replicates` lets a deployment leave data
+/// A hint is enough here, because it only prevents a finding. `change::replicates` lets a deployment leave data
 /// behind, and so accepts only products that are known to copy it.
 fn may_be_cluster(topology: &Topology, id: ServiceId) -> bool {
     let service = &topology[id];

@@ -81,13 +81,18 @@ fn finding(needs: &Needs<'_>, written: &Service, address: &Unreachable<'_>) -> D
         (None, _) => format!("`{write}` in its configuration file"),
     };
     if let Some((value, why)) = &address.wrong {
+        let or_publish = if written.product.is_none() {
+            ". If the file has that line, add the key `product`, which publishes the ports and opens them to the members"
+        } else {
+            ""
+        };
         return LINT
             .finding(
                 format!("`{name}` announces `{value}`, which other nodes cannot reach"),
                 product_of(written),
             )
             .why(why)
-            .help(format!("announce the node's address and a port that it serves: {line}"));
+            .help(format!("announce the node's address and a port that it serves: {line}{or_publish}"));
     }
     let finding = LINT
         .finding(format!("`{name}` announces the address of its container"), product_of(written))

@@ -18,7 +18,7 @@ pub(super) const LINT: Lint = Lint {
     source: "HAProxy, \"Configuration Manual\", timeout client; `idle-timeout` in the ports of each product.",
     bad: "\
 services:
-  db: {image: mysql:8.4.3, placement: node, publish: [3306:3306], volumes: \"db:/var/lib/mysql\"}
+  db: {image: mysql:8.4.3, placement: node, command: [--gtid-mode=ON], publish: [3306:3306], volumes: \"db:/var/lib/mysql\"}
 load-balancers:
   sql: {targets: node, groups: balancer, scheme: internal, health-check: \"TCP:3306\", listeners: [{listen: 3306/tcp, forward: 3306/tcp}]}
 security-groups:
@@ -27,7 +27,7 @@ security-groups:
 ",
     good: "\
 services:
-  db: {image: mysql:8.4.3, placement: node, publish: [3306:3306], volumes: \"db:/var/lib/mysql\"}
+  db: {image: mysql:8.4.3, placement: node, command: [--gtid-mode=ON], publish: [3306:3306], volumes: \"db:/var/lib/mysql\"}
 load-balancers:
   sql: {targets: node, groups: balancer, scheme: internal, health-check: \"TCP:3306\", idle-timeout: 1h, listeners: [{listen: 3306/tcp, forward: 3306/tcp}]}
 security-groups:

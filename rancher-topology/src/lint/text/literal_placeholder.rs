@@ -144,7 +144,14 @@ fn look(place: &Place<'_>) -> Option<Diagnostic> {
     }
     // The error has to name a placeholder that causes it.
     let worst = all.iter().find(|literal| literal.is_for_secret).unwrap_or(first);
-    Some(finding(place, worst, &all).warning_if(!worst.is_for_secret))
+    let mut finding = finding(place, worst, &all).warning_if(!worst.is_for_secret);
+    if let Some(help) = finding.help.as_mut().filter(|_| worst.is_for_secret && place.kind == Kind::Variable)
+    {
+        help.push_str(
+            ". A database that already runs has the placeholder as its password, so change that first",
+        );
+    }
+    Some(finding)
 }
 
 fn finding(place: &Place<'_>, first: &Literal<'_>, all: &[Literal<'_>]) -> Diagnostic {

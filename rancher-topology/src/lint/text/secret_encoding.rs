@@ -55,7 +55,9 @@ fn look(place: &Place<'_>) -> Vec<Diagnostic> {
                 place.span,
             )
             .here(secret.to_string())
-            .help(format!("write `{encoded}`{quotes}"))
+            .help(format!(
+                "write `{encoded}`{quotes}. If the value is encoded already, accept this finding with `allow`"
+            ))
         })
         .collect()
 }

@@ -296,6 +296,11 @@ impl<'a> Transition<'a> {
                 continue;
             }
             match change.risk {
+                // The server would start on an empty anonymous volume, as after a rollback to a version without `volumes`.
+                DataRisk::OtherFolder { target: None } if !options.leave.contains(&name) => {
+                    let obstacle = Obstacle::new(Refusal::DataElsewhere, message);
+                    plan.refuse(obstacle.unless("To start it empty", Consent::Leave(name)));
+                }
                 // The folders that the nodes report decide about these.
                 DataRisk::OtherNode { .. } | DataRisk::OtherFolder { .. } if change.folder.is_some() => {}
                 // A node reports an anonymous volume only for a service without any folder, and no data inside a container.
