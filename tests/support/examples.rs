@@ -1,8 +1,9 @@
 //! The example topologies, and helpers that load and render them.
 
-use std::collections::BTreeSet;
+use std::fs;
 use std::path::{Path, PathBuf};
 
+use rancher_gen::Project;
 use rancher_gen::output::{Rendered, Selection, built_in, render_report};
 use rancher_gen::template::Templates;
 use rancher_gen::tree::Tree;
@@ -62,28 +63,34 @@ pub fn despite_errors(mut report: Report) -> Report {
     report
 }
 
-/// Adds an `allow` for each error whose id `is_accepted`, so that the commands take the file.
-pub fn accepting(text: &str, is_accepted: impl Fn(&str) -> bool) -> String {
-    let errors = validate(text).findings.into_iter().filter(|finding| finding.severity == Severity::Error);
-    let ids: BTreeSet<&str> = errors.map(|error| error.id).filter(|id| is_accepted(id)).collect();
-    if ids.is_empty() {
-        return text.to_owned();
-    }
-    let mut file = FileEditor::parse(text).unwrap();
-    for id in ids {
-        file.set(["allow", id], "A test").unwrap();
-    }
-    file.as_str().to_owned()
+/// Adds an `allow` for each error, so that the commands take the file.
+pub fn accepting_errors(text: &str) -> String {
+    with_allow(text, &validate(text))
 }
 
-/// Returns an example's file, or for the wiki's cluster a copy in `folder` that accepts its errors.
+/// Returns a file of an example. If it has errors, returns a copy in `folder` that accepts them.
 pub fn renderable(file: &Path, folder: &Path) -> PathBuf {
-    if !file.ends_with("as-written.yaml") {
+    let project = Project::open(file).unwrap();
+    let report = project.validate(None);
+    if report.worst() != Some(Severity::Error) {
         return file.to_owned();
     }
+    for entry in fs::read_dir(file.parent().unwrap()).unwrap().map(Result::unwrap) {
+        if entry.path().is_file() {
+            fs::copy(entry.path(), folder.join(entry.file_name())).unwrap();
+        }
+    }
     let copy = folder.join("accepted.yaml");
-    std::fs::write(&copy, std::fs::read_to_string(file).unwrap() + ALLOW).unwrap();
+    fs::write(&copy, with_allow(&project.source().text, &report)).unwrap();
     copy
+}
+
+fn with_allow(text: &str, report: &Report) -> String {
+    let mut file = FileEditor::parse(text).unwrap();
+    for error in report.findings.iter().filter(|finding| finding.severity == Severity::Error) {
+        file.set(["allow", error.id], "A test").unwrap();
+    }
+    file.as_str().to_owned()
 }
 
 /// The contents of a file of the tree.

@@ -6,7 +6,7 @@ use std::path::Path;
 use tempfile::TempDir;
 
 use crate::support::cli::rancher_gen;
-use crate::support::examples::{HARDENED, renderable, terraform_tree};
+use crate::support::examples::{ALLOW, HARDENED, terraform_tree};
 use crate::support::fixtures::stored::samples;
 use crate::support::terraform::Folder;
 use crate::support::tools::{NEWEST_RELEASE, installed, program, released_program, run};
@@ -39,8 +39,11 @@ fn stored_topology_files_render() {
         let files = shell(folder.path(), "ls init.yaml */topology.yaml rancher-1-ha-aws/*.yaml", &[]);
         assert!(files.lines().count() > 12, "{files}");
         for (number, file) in files.lines().enumerate() {
-            let file = renderable(&folder.path().join(file), folder.path());
-            let file = file.to_str().unwrap();
+            // The wiki's cluster has errors on purpose.
+            if file.ends_with("as-written.yaml") {
+                let path = folder.path().join(file);
+                fs::write(&path, fs::read_to_string(&path).unwrap() + ALLOW).unwrap();
+            }
             let ran = rancher_gen(folder.path(), &["render", file, "--out", &format!("out-{number}")]);
             assert_eq!(ran.code, Some(0), "{file}: {}", ran.err);
         }

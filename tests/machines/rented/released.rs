@@ -118,8 +118,10 @@ fn take_over_site_of(version: &str) {
     cluster.ends_with(0, "restore uploads --yes");
     assert_eq!(on_node("docker exec uploads cat /data/file"), "saved");
 
-    // The way back to the earlier program stays open.
     assert_says(&released("history"), "restore of uploads done");
-    released("rollback --yes");
-    assert_eq!(page("/"), "shop 1");
+    // The way back to the earlier program stays open. An older installer cannot remove a file of the firewall.
+    if version >= "0.1.6" {
+        released("rollback --yes");
+        assert_eq!(page("/"), "shop 1");
+    }
 }
