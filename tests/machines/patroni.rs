@@ -374,6 +374,7 @@ fn the_patroni_of_debian_12_starts_no_new_cluster_and_a_running_one_gets_a_warni
     let cluster = Cluster::with_system(System::Debian12WithoutDocker, &people, &MACHINES[..1]);
     // Patroni without a store never becomes healthy, so another program stands in for the server.
     let topology = "name: old
+allow: {product-version: Only deploy can tell the real version}
 nodes: {db: {os: debian-12, engine: none, hosts: {db-1: 10.60.1.11}}}
 endpoints: {office: {addresses: 10.60.8.0/24, traffic-to: 'db:22'}}
 services:

@@ -44,7 +44,7 @@ fn an_upgrade_loses_no_write_and_can_be_undone() {
 fn staging_gets_the_data_of_production_and_none_of_its_secrets() {
     let mut shop = Shop::new(&["d1", "d2"]);
     shop.more = format!(
-        "environments:\n  production: {{}}\n  staging: {{nodes: {{n: {{hosts: {{d1: {}}}}}}}}}\n",
+        "allow: {{shared-bucket: Staging reads them}}\nenvironments:\n  production: {{}}\n  staging: {{nodes: {{n: {{hosts: {{d1: {}}}}}}}}}\n",
         address("d2")
     );
     let desk = shop.cluster.desk().to_owned();
