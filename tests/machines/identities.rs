@@ -95,7 +95,7 @@ fn a_rebuilt_image_is_a_version_that_rolls_back() {
     assert_says(&status, "the secret KEY has different values: one on n-1, another on n-2");
     cluster.deploy_fails(&topology, "--secrets old.env", "--accept old-secret");
     assert_says(
-        &cluster.deploy(&topology, "--secrets old.env --accept old-secret"),
+        &cluster.deploy(&topology, "--secrets old.env --accept old-secret --accept stale-checkout"),
         "KEY goes back to a value",
     );
     cluster.ends_with(0, "rollback --to 1 --yes");

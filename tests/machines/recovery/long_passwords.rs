@@ -79,7 +79,7 @@ fn a_deployment_changes_the_stored_copy_of_a_password_and_its_rollback_changes_i
     );
 
     // The files that the restore has set aside have the password of their time.
-    deploy(&shop, 0, "PASSWORD=third\nBACKUP_PASSWORD=of-production", "");
+    deploy(&shop, 0, "PASSWORD=third\nBACKUP_PASSWORD=of-production", "--accept old-secret");
     shop.ends_with(0, "restore db --yes --undo");
     assert_eq!(
         (working(&shop, &PASSWORDS), opening(&shop, &OF_BACKUPS)),

@@ -16,6 +16,7 @@ pub(super) mod kubernetes;
 mod members;
 mod mesh;
 pub(super) mod notes;
+mod older_file;
 pub(super) mod order;
 pub(super) mod preflight;
 pub(super) mod problems;
