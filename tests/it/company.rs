@@ -121,7 +121,7 @@ fn the_password_of_a_cache_is_checked_and_its_changes_are_announced() {
 #[test]
 fn a_replaced_node_loses_only_the_data_outside_its_disk() {
     let to_arm = |text: &str| text.edited("    count: 2", "    count: 2\n    instance-type: m7g.large");
-    let told = Project::new().compare(&["plan"], &production(), &to_arm(&production()));
+    let told = Project::new().compare(&["plan"], production(), &to_arm(production()));
     assert_says(&told, "with their root volumes and without their data disks");
 
     let old = format!(

@@ -112,7 +112,7 @@ fn in_topology(args: &Args, input: &Input, from: &str, to: &str) -> Result<Exit,
     Ok(match answer.verdict {
         Said::Admitted => Exit::Done,
         Said::Refused => Exit::No,
-        _ => Exit::Uncertain,
+        Said::Possible => Exit::Uncertain,
     })
 }
 
