@@ -135,16 +135,21 @@ pub fn data_without_volume(topology: &Topology, service: ServiceId) -> Vec<Strin
 }
 
 /// Returns the command that copies a folder of a container to a folder of the node, or to a path in a named volume.
+///
+/// It needs tar, because `docker cp -a` gives the files on the node to root.
 pub(crate) fn copy_out_of(container: &str, path: &str, on_node: &str) -> String {
     let source = shell_word(&format!("{container}:{path}/."));
     if on_node.starts_with('/') {
-        return format!("mkdir -p {target} && docker cp -a {source} {target}", target = shell_word(on_node));
+        return format!(
+            "mkdir -p {target} && docker cp {source} - | tar -xC {target}",
+            target = shell_word(on_node)
+        );
     }
     let (volume, below) = on_node.split_at(on_node.find('/').unwrap_or(on_node.len()));
     let below = shell_word(below);
     let folder =
         format!("$(docker volume inspect -f '{{{{.Mountpoint}}}}' $(docker volume create {volume})){below}");
-    format!("folder={folder} && mkdir -p \"$folder\" && docker cp -a {source} \"$folder\"")
+    format!("folder={folder} && mkdir -p \"$folder\" && docker cp {source} - | tar -xC \"$folder\"")
 }
 
 /// Quotes a part of a command if a shell would change it.

@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(
             help,
             "replace `/srv/pg:/var/lib/postgresql` with `/srv/pg:/var/lib/postgresql/data`; if the container exists, stop it \
-             and copy its data first: `mkdir -p /srv/pg && docker cp -a db:/var/lib/postgresql/data/. /srv/pg`"
+             and copy its data first: `mkdir -p /srv/pg && docker cp db:/var/lib/postgresql/data/. - | tar -xC /srv/pg`"
         );
     }
 
