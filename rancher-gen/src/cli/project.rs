@@ -34,7 +34,7 @@ impl SourceArgs {
         SourceFiles::new(input.folder(), !self.allow_outside_sources)
     }
 
-    /// Refuses a build for which Docker would read files outside the project.
+    /// Refuses a build whose context or Dockerfile is outside the project.
     pub(super) fn check_builds(self, input: &Input, topology: &Topology) -> Result<(), Error> {
         if self.allow_outside_sources {
             return Ok(());

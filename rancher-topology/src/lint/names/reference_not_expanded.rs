@@ -14,7 +14,7 @@ pub(super) const LINT: Lint = Lint {
     summary: "A string looks like a reference, but is not expanded.",
     reason: "Only `node`, `address`, `index`, `zone`, `members` and `secret` are references after `${{`. Paths and \
              options cannot contain references, and a label with a secret belongs in `secret-labels`. \
-             The program on the node gets any other text as it is written. A reference that stands for no secret is only a warning.",
+             The program on the node gets any other text as it is written. Without a secret, this is only a warning.",
     source: "The rules of this program for references in text.",
     bad: "\
 services:

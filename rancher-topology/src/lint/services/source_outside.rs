@@ -10,7 +10,7 @@ pub(super) const LINT: Lint = Lint {
     reason: "The project is the Git work tree without `.git`, or else the folder of the topology file. An absolute \
              path, `..` or a symbolic link can point outside the project. Such a file is copied to the nodes without \
              having been reviewed, and it differs between machines. No command prints its contents. The commands \
-             read it only with `--allow-outside-sources`, so a topology file cannot permit that by itself.",
+             read it only with `--allow-outside-sources`, which a topology file cannot set.",
     source: "CWE-22, CWE-59.",
     bad: "\
 services:

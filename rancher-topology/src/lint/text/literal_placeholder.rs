@@ -17,7 +17,7 @@ pub(super) const LINT: Lint = Lint {
     reason: "Nothing replaces `${NAME}`, `$NAME`, `$(command)`, `{{ name }}` or ERB in a topology file, and a command runs \
              without a shell unless it starts one. The placeholder itself then becomes the password, without any error. \
              In a configuration file, only the values of secrets are checked. If the program expands the text itself, \
-             accept the finding with `allow`. A placeholder that stands for no secret is only a warning.",
+             accept the finding with `allow`. A placeholder for an ordinary value is only a warning.",
     source: "Compose Specification, \"Interpolation\"; Dockerfile reference, \"Shell and exec form\".",
     bad: "\
 services:
