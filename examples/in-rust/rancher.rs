@@ -36,7 +36,7 @@ struct Cluster {
 }
 
 pub(crate) fn cluster() -> Result<Document> {
-    let mut site = Builder::new("rancher-1-ha-aws", Edition::E2026);
+    let mut site = Builder::new("rancher-1-ha-aws", Edition::E2027);
     site.document_mut().title = Some("Setup Rancher HA with AWS".parse()?);
     let nodes = add_nodes(&mut site)?;
     let database = add_database(&mut site)?;

@@ -7,7 +7,7 @@ use rancher_topology::document::ContainerFirewall;
 use rancher_topology::prelude::*;
 
 pub(crate) fn cluster() -> Result<Document, Box<dyn Error>> {
-    let mut site = Builder::new("shop", Edition::E2026);
+    let mut site = Builder::new("shop", Edition::E2027);
     site.mesh().backups("sftp:shop@storage.example.com:backups").alerts("HOOK");
     site.container_firewall(ContainerFirewall::Enforce);
 

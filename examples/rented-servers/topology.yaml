@@ -1,5 +1,4 @@
 name: shop
-edition: 2027
 nodes:
   app:
     os: debian-13

@@ -1,5 +1,4 @@
 name: chat
-edition: 2027
 nodes:
   app:
     os: debian-13

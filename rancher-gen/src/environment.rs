@@ -23,6 +23,11 @@ pub(crate) fn load_earlier(text: &str, chosen: Option<&str>) -> Result<Topology,
     rancher_topology::load_in(text, of_earlier(text, chosen))
 }
 
+/// Returns a text that rancher-gen 0.1 has recorded, with its defaults written out.
+pub(crate) fn migrated(text: &str, chosen: Option<&str>) -> Option<String> {
+    rancher_topology::migration::from_0_1(text, of_earlier(text, chosen)).ok()
+}
+
 /// Returns the rendered folder of commands that name none.
 pub(crate) fn default_folder(chosen: Option<&str>) -> PathBuf {
     let top = PathBuf::from("rendered");

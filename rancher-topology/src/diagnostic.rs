@@ -237,9 +237,9 @@ impl Diagnostic {
         self
     }
 
-    /// Lowers the severity for a case of a lint that loses and exposes nothing.
-    pub(crate) fn warning_if(mut self, is_harmless: bool) -> Self {
-        if is_harmless {
+    /// Makes one case of a lint a warning: something breaks, but nothing is lost or exposed.
+    pub(crate) fn warning_if(mut self, is_such_a_case: bool) -> Self {
+        if is_such_a_case {
             self.severity = Severity::Warning;
         }
         self

@@ -95,6 +95,7 @@ pub mod flow;
 pub mod foreign;
 pub mod lint;
 mod loader;
+pub mod migration;
 mod names;
 #[cfg(feature = "audit")]
 pub mod netfilter;

@@ -20,6 +20,8 @@ declare -A ADDRESS_OF=() NODE_MEANS=() NODE_STOPS=() RECORDS_OF=() SERVICE_OF=()
 
 . secrets/insert.sh
 
+. secrets/mask.sh
+
 . secrets/read.sh
 
 . alerts/notes.sh

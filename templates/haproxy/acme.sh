@@ -28,6 +28,8 @@ SETTINGS=$(dirname "${BASH_SOURCE[0]}")/acme.conf
 
 . haproxy/socket.sh
 
+. secrets/mask.sh
+
 die() {
     echo "acme.sh: $*" >&2
     exit 1
@@ -309,20 +311,13 @@ prove_by_dns() { # NAME
 
 # A provider's error can quote its request. A value is encoded in the query of a URL, and can be a list of several tokens.
 without_secrets() { # TEXT
-    local text entry part parts words=()
-    # The queries come first, because a part of a secret can be the scheme of their URL.
-    text=$(sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$1")
+    local entry parts values=()
     for entry in "${DNS_SECRETS[@]}"; do
         IFS=$' \t\r\n,:"' read -rd '' -a parts <<<"${entry#*=}"
-        for part in "${entry#*=}" "${parts[@]}"; do
-            if [ "${#part}" -ge 4 ]; then words+=("${#part} $part"); fi
-        done
+        values+=("${entry#*=}" "${parts[@]}")
     done
-    # The longest comes first, because a user's name can be a part of the password.
-    while IFS= read -rd '' part; do
-        if [ -n "$part" ]; then text=${text//"${part#* }"/***}; fi
-    done < <(printf '%s\0' "${words[@]}" | sort -zrn)
-    echo "$text"
+    # The queries come first, because a part of a secret can be the scheme of their URL.
+    sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$1" | mask_values "${values[@]}"
 }
 
 # The authority can have another way to the proxies than this node, so the test must not let a certificate expire.

@@ -3,8 +3,11 @@
 #   rancher-gen trial up    run it on this machine, as it is
 #   rancher-gen deploy      run it on real servers, once the addresses and the domain are yours
 name: {{ name }}
-edition: 2027
-container-firewall: enforce # a container can open only the connections in its `traffic-to`
+{% if has_data %}
+# `deploy` needs one of these two lines, and with backups also `alerts: {webhook: {secret: HOOK}}` or `alerts: none`.
+# backups: {to: "s3://BUCKET"}
+# backups: none
+{% endif %}
 nodes:
   app:
     os: debian-13
@@ -34,7 +37,7 @@ services:
 {% for path in unclear_volumes %}
     # The Dockerfile keeps data in {{ path }}. Add its full path to `volumes`, as in `files:/app/files`.
 {% endfor %}
-    traffic-to: [{% if database %}db, {% endif %}"internet:443", "internet:587"] # HTTPS and mail
+    traffic-to: [{% if database %}db, {% endif %}"internet:443", "internet:587"] # HTTPS and mail; other connections are blocked
 {% if database %}
     requires: db
     after: db

@@ -1,4 +1,4 @@
-# Owns the reading of files with secrets, and the masking of their values in logs.
+# Owns the reading of files with secrets, and the values to mask in logs.
 # Shares: ENTRY_LINES ENTRY_NAMES SECRET_LINES SECRET_PROBLEMS SECRET_VALUES
 
 # By the name of a secret: its value, and a line that systemd and shells both read as this value.
@@ -109,10 +109,10 @@ read_secrets() { # FILE: a later entry of a name wins
     done <"$1"
 }
 
-# Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+# Copies standard input without the values of secrets, for the output of other programs.
 # If a secret cannot be read, it prints that error instead.
 without_secrets() {
-    local LC_ALL=C text value encoding part FILLED parts=()
+    local text part
     text=$(cat)
     if [ -z "$text" ]; then return; fi
     # An action such as a restart has had no other reason to read the secrets.
@@ -122,15 +122,5 @@ without_secrets() {
         echo "not shown, because the secrets to mask cannot be read: $part"
         return
     fi
-    for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
-        for encoding in url json shell ''; do
-            FILLED='' && encode "$encoding" "$value"
-            while IFS= read -r part || [ -n "$part" ]; do
-                # The index puts longer parts first, because one value can contain another.
-                if [ "${#part}" -ge 4 ]; then parts[(1 << 50) - (${#part} << 24) + ${#parts[@]}]=$part; fi
-            done < <(printf %s "$FILLED")
-        done
-    done
-    for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
-    printf '%s\n' "$text"
+    printf '%s\n' "$text" | mask_values ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}
 }

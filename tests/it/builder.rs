@@ -44,7 +44,7 @@ fn the_examples_render_the_same_bytes_as_their_files() -> Result<(), Box<dyn Err
 #[test]
 fn the_three_servers_are_the_document_of_their_file() -> Result<(), Box<dyn Error>> {
     let mut written = read(THREE_SERVERS).document.unwrap();
-    written.edition = Some(Edition::E2026.into());
+    written.edition = Some(Edition::E2027.into());
     assert_eq!(in_rust::three_servers::cluster()?.to_yaml(), written.to_yaml());
     Ok(())
 }

@@ -10,7 +10,6 @@ use rancher_gen::Project;
 use rancher_gen::output::{Selection, render_report};
 use rancher_gen::template::Templates;
 use rancher_topology::{Severity, validate};
-use regex::Regex;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
@@ -317,13 +316,16 @@ fn backups_are_a_mark_on_their_service() {
 
 #[test]
 fn only_one_row_counts_a_finding_and_all_its_rows_list_it() {
-    let [page, svg] = rendered(RANCHER_1, &["docs"]);
-    let findings = despite_errors(validate(RANCHER_1)).findings;
-    let warnings = findings.iter().filter(|finding| finding.severity == Severity::Warning).count();
-    assert!(page.contains(&format!(">{warnings} warnings, ")));
-    let counts = Regex::new(r">(\d+) warnings?<").unwrap();
-    let in_rows: usize = counts.captures_iter(&svg).map(|found| found[1].parse::<usize>().unwrap()).sum();
-    assert!(0 < in_rows && in_rows <= warnings, "{in_rows} of {warnings}");
+    let mut report = validate(RANCHER_1);
+    report.findings.retain(|finding| finding.id == "rancher-1-moving-tag");
+    report.findings.truncate(1);
+    report.findings[0].severity = Severity::Warning;
+    let tree =
+        render_report(&report, &Templates::embedded(), &Selection::only(["docs"])).unwrap().unwrap().tree;
+    let [page, svg] =
+        ["docs/index.html", "docs/map.svg"].map(|path| tree.get(path).unwrap().contents.to_string());
+    assert!(page.contains(">1 warning"));
+    assert_eq!(svg.matches(">1 warning<").count(), 1);
     let details = answers(&page).into_iter().filter(|(question, _)| question.starts_with("about="));
     assert!(details.filter(|(_, answer)| answer.to_string().contains("rancher-1-moving-tag")).count() > 1);
 }

@@ -7,7 +7,7 @@ use crate::support::examples::top;
 
 /// A module may import only the modules before it.
 const MODEL: &str = "cycles names wording diagnostic scalar packet netfilter document fix provider topology product resolve \
-                     foreign flow policy reach failure probe audit lint rancher validate tighten change rollout shown loader builder prelude";
+                     foreign flow policy reach failure probe audit lint rancher validate tighten change rollout shown migration loader builder prelude";
 
 const LIBRARY: &str = "causes exit parallel text quote template tree read report explain table answers show output rollout error \
                        environment find input project remote import deploy cli";

@@ -16,7 +16,6 @@ use crate::support::tree::on_disk;
 
 const HEAD: &str = "
 name: club
-edition: 2027
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
 endpoints: {office: {addresses: 10.0.9.0/24, traffic-to: 'app:22'}}
 ";
@@ -42,7 +41,7 @@ fn only(text: &str, outputs: &[&'static str]) -> Rendered {
 
 fn topologies() -> Vec<String> {
     let example = |name: &str| fs::read_to_string(top().join("examples").join(name)).unwrap();
-    let kubernetes = format!("edition: 2027\n{}", example("rancher-rke2/topology.yaml"));
+    let kubernetes = example("rancher-rke2/topology.yaml");
     vec![
         format!("{HEAD}{EVERYTHING}"),
         HARDENED.to_owned(),

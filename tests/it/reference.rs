@@ -53,7 +53,7 @@ fn current(page: &str, expected: &str) {
 
 /// The definition in the schema, a link to its section, and its keys.
 const EVERYDAY_KEYS: [(&str, &str, &str); 3] = [
-    ("", "[top level](#top-level)", "name edition nodes endpoints services databases backups alerts"),
+    ("", "[top level](#top-level)", "name nodes endpoints services databases backups alerts"),
     ("Pool", "[a pool](#pool) under `nodes`", "hosts os engine"),
     (
         "Service",

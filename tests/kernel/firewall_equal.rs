@@ -73,7 +73,7 @@ impl Host {
                 feed(self.namespace.command("ipset").arg("restore"), &contents.contents);
             }
         }
-        if topology.container_firewall.is_some() {
+        if topology.has_container_firewall() {
             // On a node, firewall.sh creates them.
             let sets = "create rancher-gen-undeclared hash:ip,port,ip\ncreate rancher-gen-resolvers hash:ip\n\
                         create rancher-gen-probes hash:ip timeout 60\n";

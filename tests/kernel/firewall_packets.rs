@@ -29,7 +29,7 @@ with_both_back_ends! {
     udp_broadcast_and_multicast_are_filtered
     an_open_connection_stays_open_when_its_port_is_closed
     path_mtu_discovery_works
-    the_new_edition_answers_ping_at_a_limited_rate
+    a_node_answers_ping_at_a_limited_rate
     a_changed_peer_list_leaves_no_gap
 }
 
@@ -263,16 +263,13 @@ fn path_mtu_discovery_works(back_end: BackEnd) {
     assert_eq!(lab.drops(), before);
 }
 
-fn the_new_edition_answers_ping_at_a_limited_rate(back_end: BackEnd) {
+fn a_node_answers_ping_at_a_limited_rate(back_end: BackEnd) {
     let lab = Lab::new(back_end);
     let answers = |host: &crate::support::netns::Namespace, count: &str, to: &str| {
         let output = host.command("ping").args(["-n", "-W1", "-c", count, "-l", count, to]).output().unwrap();
         String::from_utf8_lossy(&output.stdout).matches("bytes from").count()
     };
-    lab.render(&plain());
-    lab.done(&["load"]);
-    assert_eq!(answers(&lab.stranger, "1", NODE), 0);
-    let document = format!("{}\nedition: 2027\n", plain());
+    let document = plain();
     lab.render(&document);
     lab.done(&["load"]);
     for to in [NODE, "fd00:22::210"] {

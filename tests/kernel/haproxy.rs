@@ -120,8 +120,7 @@ impl Drop for Running {
 /// The two nodes have different versions, and each gives the address up and takes it over.
 #[test]
 fn clients_reach_only_the_leader_through_reloads_and_failures() {
-    // The other tests have the drop-in of the earlier edition.
-    let project = Project::new(&format!("edition: 2027\n{CLUSTER}")).render();
+    let project = Project::new(CLUSTER).render();
     let switch = Namespace::new("switch");
     switch.ip("link add lan up type bridge");
     let [one, two, db_1, db_2, client] =

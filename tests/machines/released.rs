@@ -136,6 +136,7 @@ pub(crate) fn run_released(cluster: &Cluster, version: &str, words: &str) -> Str
 }
 
 pub(crate) fn released_command(cluster: &Cluster, version: &str, words: &str) -> std::process::Command {
+    cluster.write_decisions(&[]);
     let mut command = cluster.operator.command(released_program(version).to_str().unwrap());
     let mut words = words.split(' ');
     command.args(words.next()).args(["topology.yaml", "--ssh-config", "ssh_config"]).args(words);

@@ -52,6 +52,9 @@ pub struct Cluster {
     pub ansible: &'static str,
     /// Further variables for the operator's `rancher-gen`.
     pub variables: Vec<(&'static str, String)>,
+    /// True for a lab about something else than the defaults. Unless it decides itself, it has no container firewall, backups
+    /// or alerts, and a failed deployment stays in place.
+    pub makes_decisions: bool,
     wire: Namespace,
     folder: Memory,
     sockets: tempfile::TempDir,
@@ -136,6 +139,7 @@ impl Cluster {
             stranger,
             ansible: "newest",
             variables: Vec::new(),
+            makes_decisions: true,
             wire,
             folder,
             sockets: tempfile::tempdir().unwrap(),
@@ -385,11 +389,33 @@ impl Cluster {
 
     /// Returns the operator's `rancher-gen` with a subcommand, `topology.yaml` and further words.
     pub fn rancher_gen(&self, words: &str) -> Command {
-        let mut words = words.split_whitespace();
+        let keeps_failure =
+            self.makes_decisions && words.starts_with("deploy") && !words.contains("rollback");
+        if self.makes_decisions {
+            self.write_decisions(&[("container-firewall", "off"), ("backups", "none"), ("alerts", "none")]);
+        }
+        let mut words = words.split_whitespace().chain(keeps_failure.then_some("--no-rollback"));
         let mut command = self.operator.command(env!("CARGO_BIN_EXE_rancher-gen"));
         command.args(words.next()).args(["topology.yaml", "--ssh-config", "ssh_config"]).args(words);
         command.envs(self.variables.clone()).current_dir(self.desk()).stdin(Stdio::null());
         command
+    }
+
+    /// Gives the file these keys in place of the earlier decisions, unless it has them itself.
+    pub fn write_decisions(&self, keys: &[(&str, &str)]) {
+        const MARK: &str = " # decided for the lab\n";
+        let Ok(text) = fs::read_to_string(self.desk().join("topology.yaml")) else { return };
+        let own: String = text.split_inclusive('\n').filter(|line| !line.ends_with(MARK)).collect();
+        let mut decided = String::new();
+        for (key, value) in keys {
+            if !own.lines().any(|line| line.trim_start().starts_with(&format!("{key}:"))) {
+                decided += &format!("{key}: {value}{MARK}");
+            }
+        }
+        decided += &own;
+        if decided != text {
+            self.write(&decided);
+        }
     }
 
     /// Runs [`Self::rancher_gen`], which must end with this code. Returns its standard output and its standard error.
@@ -401,8 +427,8 @@ impl Cluster {
             let _ = writeln!(std::io::stderr(), "$ rancher-gen {words}\n{printed}");
         }
         assert_eq!(output.status.code(), Some(code), "{words}\n{printed}");
-        // Advice repeats this option, which the caller has not typed.
-        printed.replace(" --ssh-config ssh_config", "")
+        // Advice repeats these options, which the caller has not typed.
+        printed.replace(" --ssh-config ssh_config", "").replace(" --no-rollback", "")
     }
 
     /// Deploys a topology, which must succeed; what it printed.

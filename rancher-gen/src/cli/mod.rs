@@ -9,6 +9,7 @@ mod connection;
 mod default_file;
 mod deploy;
 mod diff;
+mod earlier_render;
 mod exec;
 mod explain;
 mod fix;

@@ -14,7 +14,7 @@ use super::diff::{data, restart};
 use super::input::Input;
 use super::project::SourceArgs;
 use super::validate::Deny;
-use super::{Failure, environment};
+use super::{Failure, earlier_render, environment};
 use crate::exit::Exit;
 use crate::find::node;
 use crate::output::compose::{outdated, recreated};
@@ -157,6 +157,10 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         super::tell(&restarts);
         return Ok(if diff.is_empty() { Exit::Done } else { Exit::No });
     }
+    earlier_render::check_container_firewall(&args.out, topology)?;
+    if has_terraform {
+        restarts += &earlier_render::stop_moving_listener_rules(&args.out, args.input.environment())?;
+    }
     let written = tree::write(&tree, &args.out, &Options { force: args.force, scope: &scope })?;
     if let Some(name) = &topology.environment {
         tree::keep_environment(&args.out, name)?;
@@ -165,6 +169,10 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         tree::keep_source(&args.out, &source.text)?;
     } else if has_terraform && tree.get("terraform/versions.tf").is_some() {
         tree::keep_terraform_source(&args.out, &source.text)?;
+    }
+    // This also marks the folder as one of the present format, which the other nodes are not after `--node`.
+    if args.node.is_none() || tree::source(&args.out)?.is_none() {
+        tree::keep_container_firewall(&args.out, &earlier_render::container_firewall(topology))?;
     }
     super::tell(&(summary(args, &tree, written, &notes) + &restarts));
     // The program ends here, which frees the files faster than dropping each one.
@@ -211,8 +219,8 @@ fn withhold_earlier(
     tree: &mut tree::Tree,
 ) -> Result<(), Failure> {
     let out = &args.out;
-    if let Some(old) =
-        tree::source(out)?.and_then(|text| environment::load_earlier(&text, args.input.environment()).ok())
+    if let Some(old) = earlier_render::source(out, args.input.environment())?
+        .and_then(|text| environment::load_earlier(&text, args.input.environment()).ok())
     {
         output::withhold(&old, tree, |file| {
             file.source.as_ref().is_some_and(|path| project.is_outside(path))
@@ -226,8 +234,8 @@ fn withhold_earlier(
 
 /// Returns notes about stored data that services can no longer find since the previous render.
 fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
-    let Some(old) =
-        tree::source(out)?.and_then(|text| environment::load_earlier(&text, new.environment.as_deref()).ok())
+    let Some(old) = earlier_render::source(out, new.environment.as_deref())?
+        .and_then(|text| environment::load_earlier(&text, new.environment.as_deref()).ok())
     else {
         return Ok(String::new());
     };
@@ -237,7 +245,7 @@ fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
 
 /// Returns a warning about the effects of the next `terraform apply`, compared with the previous render.
 fn next_apply(out: &Path, file: &str, new: &Topology, tree: &tree::Tree) -> Result<String, Failure> {
-    let Some(old) = tree::terraform_source(out)?
+    let Some(old) = earlier_render::terraform_source(out, new.environment.as_deref())?
         .and_then(|text| environment::load_earlier(&text, new.environment.as_deref()).ok())
     else {
         let mut files = tree.iter().filter(|(_, file)| file.output == "terraform");

@@ -200,7 +200,14 @@ impl Text {
 fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Files) -> bool {
     let (mut removed, mut accepted) = (BTreeMap::new(), Vec::new());
     // Only the user knows whether data may be lost, so these errors stay in the result.
-    for error in errors.iter().filter(|error| !error.id.starts_with("data-")) {
+    const LOST_DATA: [&str; 5] = [
+        "data-divided",
+        "data-folder-shared",
+        "data-partly-in-container",
+        "data-under-host-name",
+        "data-without-volume",
+    ];
+    for error in errors.iter().filter(|error| !LOST_DATA.contains(&error.id)) {
         let entries: Vec<&Entry> = error.labels.iter().filter_map(|label| text.entry(label.span)).collect();
         let mut keys =
             entries.iter().map(|entry| (text.path(entry), entry.place)).filter(|(path, _)| path.len() > 2);

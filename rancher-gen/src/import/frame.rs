@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use indexmap::{IndexMap, IndexSet};
 use ipnet::Ipv4Net;
-use rancher_topology::document::{Edition, Host};
+use rancher_topology::document::{ContainerFirewall, Host};
 use rancher_topology::prelude::*;
 use rancher_topology::scalar::{AddressRange, Publish};
 
@@ -120,10 +120,10 @@ pub(super) fn document(
     Ok(file)
 }
 
-/// Starts a topology file. It is a new one, so it has the newest defaults.
+/// Starts a topology file. Nobody has declared the connections of a running application, so none is blocked.
 pub(super) fn new_document(name: &str, network: Network) -> Built<Document> {
     let mut file = Document::new(name.parse()?, network);
-    file.edition = Some(Edition::NEWEST.into());
+    file.container_firewall = Some(ContainerFirewall::Report.into());
     Ok(file)
 }
 

@@ -96,8 +96,8 @@ impl Selection {
                 "ansible: it installs the nodes' folders, which also need the outputs {missing}"
             ));
         }
-        if topology.container_firewall.is_some() && self.has("compose") != self.has("iptables") {
-            notes.push("with `container-firewall`, the containers need both outputs compose and iptables, and firewall.sh has to load the rules".to_owned());
+        if topology.has_container_firewall() && self.has("compose") != self.has("iptables") {
+            notes.push("the containers need both outputs compose and iptables, and firewall.sh has to load the rules. To use one alone, write `container-firewall: off`".to_owned());
         }
         if self.has("install") {
             notes.push(format!("install: for a complete node, install.sh also needs the outputs {missing}"));

@@ -28,8 +28,8 @@ pub(crate) use manifest::digest;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
 pub(crate) use read::{
-    environment, keep_environment, keep_source, keep_terraform_source, outputs_below, read, source,
-    terraform_source,
+    container_firewall, environment, keep_container_firewall, keep_environment, keep_source,
+    keep_terraform_source, outputs_below, read, source, terraform_source,
 };
 pub use write::{Options, Written, write};
 

@@ -50,6 +50,23 @@ pub(crate) fn keep_environment(out: &Path, name: &str) -> Result<(), TreeError> 
     keep(&Own::of(out)?.folder.join("environment"), &format!("{name}\n"))
 }
 
+/// Records the mode of the container firewall, or an empty text for a topology without containers.
+///
+/// # Errors
+/// When the file cannot be written.
+pub(crate) fn keep_container_firewall(out: &Path, mode: &str) -> Result<(), TreeError> {
+    keep(&Own::of(out)?.folder.join("container-firewall"), &format!("{mode}\n"))
+}
+
+/// Returns the text that [`keep_container_firewall`] recorded. A folder of rancher-gen 0.1 has none.
+///
+/// # Errors
+/// When the file cannot be read.
+pub(crate) fn container_firewall(out: &Path) -> Result<Option<String>, TreeError> {
+    let text = if out.is_dir() { kept(Own::of(out)?.folder.join("container-firewall"))? } else { None };
+    Ok(text.map(|text| text.trim().to_owned()))
+}
+
 /// Returns the name that [`keep_environment`] recorded, if any.
 ///
 /// # Errors

@@ -164,7 +164,7 @@ pub struct Builder {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 impl Builder {
-    /// Starts a topology. Name an [`Edition`] by its year, so that an update of this crate changes no default.
+    /// Starts a topology. The [`Edition`] names the format of its file.
     #[must_use]
     pub fn new(name: &str, edition: Edition) -> Self {
         let mut mistakes = Mistakes::at(KeyPath::default());

@@ -10,16 +10,15 @@ use crate::topology::{ServiceId, Topology};
 
 pub(super) fn changes(old: &Topology, new: &Topology, matched: &Matched) -> Vec<ValueChange> {
     let mut changes = Vec::new();
-    if old.container_firewall != new.container_firewall {
-        let [before, after] =
-            [old, new].map(|topology| topology.container_firewall.map(|mode| mode.to_string()));
+    if *old.container_firewall != *new.container_firewall {
+        let [before, after] = [old, new].map(|topology| Some(topology.container_firewall.to_string()));
         changes.push(ValueChange { what: "mode".to_owned(), before, after });
     }
-    if old.container_firewall.is_none() || new.container_firewall.is_none() {
+    if !old.has_container_firewall() || !new.has_container_firewall() {
         return changes;
     }
 
-    let is_enforced = new.container_firewall == Some(ContainerFirewall::Enforce);
+    let is_enforced = *new.container_firewall == ContainerFirewall::Enforce;
     let (old_flows, new_flows) = (FlowGraph::of(old), FlowGraph::of(new));
     for (old_id, new_id) in kept(&matched.services) {
         if new.own_network(new_id).is_none() {

@@ -275,6 +275,9 @@ fn rule_details(listener: &Listener, rule: &ListenerRule) -> Vec<String> {
     if group.is_http2 {
         details.push("over HTTP/2".to_owned());
     }
+    if group.streams_requests {
+        details.push("streamed requests".to_owned());
+    }
     if group.compresses {
         details.push("compressed".to_owned());
     }

@@ -41,13 +41,25 @@ pub struct Backup {
     #[serde(default)]
     pub exclude: OneOrMany<Spanned<Text>>,
     /// For a database with `placement`, also archives its write-ahead log, so that `restore --at` can recover
-    /// to any point in time. Default: `false`.
+    /// to any point in time. Default: `true`, if the storage can hold an archive.
     #[serde(default)]
     pub archive: Option<Spanned<bool>>,
     /// Uses a separate password and storage login for these backups. Only the nodes of this service receive
     /// those secrets. With `secret-suffix: DB`, the secrets are `BACKUP_PASSWORD_DB`, and so on.
     #[serde(default)]
     pub secret_suffix: Option<Spanned<Name>>,
+}
+
+impl super::Service {
+    pub(crate) fn wanted_backup(&self) -> Option<&Spanned<Backup>> {
+        self.backup.as_ref()?.get()
+    }
+}
+
+impl super::Database {
+    pub(crate) fn wanted_backup(&self) -> Option<&Spanned<Backup>> {
+        self.backup.as_ref()?.get()
+    }
 }
 
 /// The state of a service while its folders are copied.

@@ -14,6 +14,8 @@ pub enum ContainerFirewall {
     Report,
     /// The connection is blocked, and both `status` and an alert report it.
     Enforce,
+    /// The connection is allowed and not recorded, and the containers of a node share one network.
+    Off,
 }
 
 impl fmt::Display for ContainerFirewall {
@@ -21,6 +23,7 @@ impl fmt::Display for ContainerFirewall {
         formatter.pad(match self {
             Self::Report => "report",
             Self::Enforce => "enforce",
+            Self::Off => "off",
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The set of defaults that a file asks for.
+//! The format of a topology file.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -6,7 +6,7 @@ use std::fmt;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// A set of defaults. A better default that would change a running node or resource comes only with a new edition.
+/// The format of a topology file. It selects no behaviour, and lets a program refuse a file that is too new for it.
 ///
 /// ```
 /// use rancher_topology::prelude::*;
@@ -18,14 +18,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Edition {
-    /// The defaults of 0.1.5 and earlier, which a file without `edition` has.
+    /// An earlier name of the same format.
     E2026,
-    /// The defaults since 0.1.6.
+    /// The present format.
     E2027,
 }
 
 impl Edition {
-    /// The edition for new files.
+    /// The newest edition that this version reads.
     pub const NEWEST: Self = Self::E2027;
 
     const ALL: [Self; 2] = [Self::E2026, Self::E2027];
@@ -70,7 +70,7 @@ impl JsonSchema for Edition {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
-            "description": "A set of defaults.",
+            "description": "The format of a topology file.",
             "type": "integer",
             "enum": Self::ALL,
         })

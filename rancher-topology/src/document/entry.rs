@@ -295,6 +295,10 @@ pub struct ListenerRule {
     /// If `true`, the proxy compresses text with gzip. Not on AWS.
     #[serde(default)]
     pub compress: Option<Spanned<bool>>,
+    /// If `true`, the proxy forwards the body of a request as it arrives. By default, it waits for the first 32 KiB, and
+    /// answers 408 if they take longer than `idle-timeout`. AWS never waits.
+    #[serde(default)]
+    pub stream_requests: Option<Spanned<bool>>,
     /// If `true`, a cookie pins each client to one replica.
     #[serde(default)]
     pub sticky: Option<Spanned<bool>>,
@@ -401,10 +405,11 @@ pub struct Database {
     /// With `placement`, the packages of extensions that do not come with PostgreSQL: `packages: postgresql-17-pgvector`.
     #[serde(default)]
     pub packages: OneOrMany<Spanned<String>>,
-    /// With `placement`, the times at which the leader is dumped to `backups`: `"15 3 * * *"`.
+    /// With `placement`, the times at which the leader is dumped to `backups`: `"15 3 * * *"`, or `none`.
+    /// Default: with `backups`, each night.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::backup")]
-    pub backup: Option<Spanned<super::Backup>>,
+    pub backup: Option<super::OrNone<super::Backup>>,
     /// The password of a cache: `{secret: CACHE_PASSWORD}`. Terraform reads it from Parameter Store, and keeps it out of
     /// its state. By default, a cache has none.
     #[serde(default)]

@@ -42,6 +42,7 @@ mod needs;
 mod network;
 mod nodes;
 mod one_or_many;
+mod or_none;
 pub(crate) mod overrides;
 mod passwords;
 mod path;
@@ -96,6 +97,7 @@ pub use needs::{
 pub use network::{Bridge, Network, Overlay, Provider, Subnet};
 pub use nodes::{DataDisk, Host, Pool};
 pub use one_or_many::OneOrMany;
+pub use or_none::OrNone;
 pub use overrides::Overrides;
 pub use passwords::ProductPasswords;
 pub use path::{InvalidKeyPath, KeyPath, PathStep};
@@ -145,8 +147,8 @@ assert_eq!(serde_json::from_str::<Document>(&json)?, file);
 pub struct Document {
     /// The topology's name: `shop`. On AWS, it is the value of the tag `Topology`.
     pub name: Spanned<Name>,
-    /// The edition, which selects a set of defaults: `2027`. `init` and `import` write that edition. Default:
-    /// `2026`, the defaults of 0.1.5. `show` lists what the newest edition would change.
+    /// The format of the file: `2027`. It selects no behaviour, and can be left out. A program refuses a file with a
+    /// newer edition than it knows.
     #[serde(default)]
     pub edition: Option<Spanned<Edition>>,
     /// Former names of the cluster, oldest first. `deploy` accepts nodes that were installed under one of them.
@@ -173,9 +175,9 @@ pub struct Document {
     /// Networks that separate the containers of a node: `{front: {}, back: {internal: true}}`.
     #[serde(default)]
     pub bridges: Named<Bridge>,
-    /// Restricts each container to the connections that its `traffic-to` declares. `report` only records
-    /// undeclared connections, and `enforce` blocks them. Default: containers can open any connection. Adding
-    /// or removing the key replaces all containers once.
+    /// Restricts each container to the connections that its `traffic-to` declares. `enforce` blocks undeclared
+    /// connections, `report` only records them, and `off` does neither. Default: `enforce`, or `off` if a pool has a
+    /// Docker before 20.10. A change to or from `off` replaces all containers once.
     #[serde(default)]
     pub container_firewall: Option<Spanned<ContainerFirewall>>,
     /// Pools of identical nodes: `web: {hosts: {web-1: 10.0.0.2, web-2: 10.0.0.7}, os: debian-13, engine: docker-29}`.
@@ -210,9 +212,10 @@ pub struct Document {
     /// The services that run on the nodes: `site: {image: nginx:1.27.2, placement: web, publish: ['8080:80']}`.
     #[serde(default)]
     pub services: Named<Service>,
-    /// The backup storage for all services that set `backup`: `{to: s3://shop-backups, keep: 30d}`.
+    /// The storage for backups: `{to: s3://shop-backups, keep: 30d}`. Each known database then gets a daily dump.
+    /// `none` says that the cluster needs no backups. Without this key, `deploy` refuses services with data.
     #[serde(default)]
-    pub backups: Option<Spanned<Backups>>,
+    pub backups: Option<OrNone<Backups>>,
     /// Logins for private registries, by host: `ghcr.io: {user: deploy, password: {secret: REGISTRY_TOKEN}}`.
     #[serde(default)]
     pub registries: IndexMap<Spanned<Key>, Spanned<Registry>>,
@@ -221,9 +224,10 @@ pub struct Document {
     #[serde(default)]
     pub logging: Option<Spanned<Logging>>,
     /// Alerts that report failures in the running cluster:
-    /// `{webhook: {secret: HOOK}, heartbeat: {secret: BEAT}}`.
+    /// `{webhook: {secret: HOOK}, heartbeat: {secret: BEAT}}`. With backups, `deploy` needs this key. `none` says
+    /// that something else watches them.
     #[serde(default)]
-    pub alerts: Option<Spanned<Alerts>>,
+    pub alerts: Option<OrNone<Alerts>>,
     /// The tool that deploys the rendered files to the nodes. Default: `systems-manager` on AWS, `ssh` elsewhere.
     #[serde(default)]
     #[schemars(schema_with = "schema::deploy")]
@@ -265,6 +269,14 @@ pub struct Document {
 }
 
 impl Document {
+    pub(crate) fn backup_storage(&self) -> Option<&Spanned<Backups>> {
+        self.backups.as_ref()?.get()
+    }
+
+    pub(crate) fn alert_receivers(&self) -> Option<&Spanned<Alerts>> {
+        self.alerts.as_ref()?.get()
+    }
+
     /// Returns the sections that lack derived entries, because `kubernetes` or its `rancher` could not be read.
     fn lost_with_kubernetes(&self, tree: &source::Tree) -> Vec<String> {
         let written =

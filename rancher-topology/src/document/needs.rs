@@ -135,8 +135,7 @@ pub struct ProductLimit {
     /// The smallest value with which the server starts. If this key is omitted, no lint requires the setting.
     #[serde(default)]
     pub least: Option<i64>,
-    /// True if the server keeps the soft limit of open files that it starts with. Java and Go raise it to the
-    /// hard limit.
+    /// Has no effect, because every container can open a million files. `validate --fix` removes the key.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_soft_limit: bool,
     /// The roles that need it. Default: all roles.

@@ -78,8 +78,7 @@ pub struct Product {
     /// The process limits that the server needs: `ulimits: {name: nofile, value: 65536}`.
     #[serde(default)]
     pub ulimits: OneOrMany<ProductLimit>,
-    /// The size of `/dev/shm` that a container needs, if Docker's 64 MB is not enough: `shm-size: 256m`. It
-    /// applies in edition 2027 and later.
+    /// The size of `/dev/shm` that a container needs, if Docker's 64 MB is not enough: `shm-size: 256m`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shm_size: Option<crate::scalar::Memory>,
     /// The files that the server must write or keep private: `files: {set-by: --key-file, must-be: private}`.

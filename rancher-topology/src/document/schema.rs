@@ -169,10 +169,13 @@ pub(super) fn deploy(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [{ "const": "ansible" }, generator.subschema_for::<Option<super::Deploy>>()] })
 }
 
-/// A backup, also as its schedule.
+/// A backup, its schedule, or `none`.
 pub(super) fn backup(generator: &mut SchemaGenerator) -> Schema {
-    let forms =
-        [generator.subschema_for::<super::Backup>(), generator.subschema_for::<crate::scalar::Schedule>()];
+    let forms = [
+        generator.subschema_for::<super::Backup>(),
+        generator.subschema_for::<crate::scalar::Schedule>(),
+        json_schema!({ "const": super::or_none::NONE }),
+    ];
     json_schema!({ "anyOf": forms })
 }
 

@@ -194,6 +194,10 @@ pub struct Service {
     /// If `true`, the proxy compresses text with gzip. Not on AWS.
     #[serde(default)]
     pub compress: Option<Spanned<bool>>,
+    /// If `true`, the proxy forwards the body of a request as it arrives. By default, it waits for the first 32 KiB, and
+    /// answers 408 if they take longer than `idle-timeout`. AWS never waits.
+    #[serde(default)]
+    pub stream_requests: Option<Spanned<bool>>,
     /// If `true`, a cookie pins each client to one replica.
     #[serde(default)]
     pub sticky: Option<Spanned<bool>>,
@@ -270,10 +274,11 @@ pub struct Service {
     #[serde(default)]
     pub assets: OneOrMany<Spanned<String>>,
     /// The times at which a database is dumped to `backups`: `"30 2 * * *"`. For other data, write
-    /// `{schedule: "30 2 * * *", copy: stopped}`.
+    /// `{schedule: "30 2 * * *", copy: stopped}`. `none` says that the data needs no backup. Default: with
+    /// `backups`, a known database is dumped each night.
     #[serde(default)]
     #[schemars(schema_with = "super::schema::backup")]
-    pub backup: Option<Spanned<super::Backup>>,
+    pub backup: Option<super::OrNone<super::Backup>>,
     /// Configuration files that are rendered and mounted into the containers. Write a list, or a mapping from paths:
     /// `files: {/etc/app.conf: {source: app.conf}}`. A container sees a changed file after a restart.
     #[serde(default)]

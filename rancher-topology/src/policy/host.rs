@@ -9,8 +9,9 @@ use std::sync::Arc;
 use ipnet::{IpNet, Ipv4Net};
 
 use super::groups::{EffectiveRule, GroupRef, Member, RulePeer, SecurityPolicy};
+use crate::document::Provider;
 use crate::scalar::{InterfacePattern, Name, Ports, Text, Traffic};
-use crate::topology::{EditionDefault, SubnetId, Topology};
+use crate::topology::{SubnetId, Topology};
 
 /// The host firewall policy of a pool. Its nodes are in the same groups, so they share one policy.
 #[derive(Debug, Clone)]
@@ -144,7 +145,7 @@ pub fn host_policies(topology: &Topology, policy: &SecurityPolicy) -> Vec<HostPo
                     .chain(overlays.clone().filter(|_| pool.has_docker()))
                     .collect(),
                 routed: pool.routed.clone(),
-                answers_ping: topology.uses_default(EditionDefault::Ping),
+                answers_ping: *topology.network.provider != Provider::Aws,
                 virtual_addresses: balancers().map(|(_, own)| own.address).collect(),
                 rules: rules
                     .chain(preserved.iter().map(|rule| (rule, None)))

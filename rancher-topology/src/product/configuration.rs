@@ -1,7 +1,7 @@
 //! The text with which a service is configured on one node: its command, its variables and its files.
 
 use super::words::Words;
-use crate::scalar::Text;
+use crate::scalar::{Mount, Text};
 use crate::topology::{EnvironmentValue, NodeId, Service, Topology, contains};
 
 /// The command, the variables and the files of a service on one node, with references expanded.
@@ -87,7 +87,7 @@ pub(super) fn items(value: &str) -> impl Iterator<Item = &str> {
 /// Returns whether a service can have settings that the topology does not show, in a mounted or unread file.
 pub(super) fn has_hidden_settings(service: &Service) -> bool {
     let is_settings = |volume: &String| {
-        let target = volume.split(':').nth(1).unwrap_or_default();
+        let target = Mount::of(volume).map_or_default(|mount| mount.target);
         let is_of_system = crate::topology::is_of_system(target) && !contains("/usr", target);
         !is_of_system && (contains("/etc", target) || target.contains("conf"))
     };

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::settings::{Value, settings};
 use super::{Data, Image, Server, recognisable};
+use crate::scalar::Mount;
 use crate::topology::{
     DataDisk, PoolId, Service, ServiceId, Topology, contains, is_configuration, writable_volumes,
     written_volumes,
@@ -57,7 +58,7 @@ pub(crate) fn data_folders(topology: &Topology, id: ServiceId) -> Vec<DataFolder
             let refuses = data.refuses.as_deref().filter(|_| path == default_folder(data, server.major()));
             let refused = refuses.and_then(|folder| {
                 service.volumes.iter().position(|volume| {
-                    volume.split(':').nth(1).is_some_and(|target| target.trim_end_matches('/') == folder)
+                    Mount::of(volume).is_some_and(|mount| mount.target.trim_end_matches('/') == folder)
                 })
             });
             all.push(DataFolder {
@@ -105,6 +106,14 @@ pub fn stored_data(topology: &Topology, service: ServiceId) -> Vec<&str> {
 }
 
 impl Topology {
+    /// Returns the data folders of a service that no backup has, on any of its nodes.
+    pub fn folders_without_backup(&self, id: ServiceId) -> impl Iterator<Item = &str> {
+        let is_unsaved = move |path: &&str| {
+            self[id].placement.iter().all(|node| self.backup_with(id, *node, path).is_none())
+        };
+        stored_data(self, id).into_iter().filter(is_unsaved)
+    }
+
     /// Returns whether a service stores data on the root volume of a node of the pool. On AWS, that volume outlives its machine.
     #[must_use]
     pub fn keeps_root_volume(&self, pool: PoolId) -> bool {

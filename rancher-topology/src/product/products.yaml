@@ -1568,7 +1568,7 @@ mongodb:
       needed-by: *mongodb-replica-set
       when: *mongodb-logins
       without: a member of a replica set with logins exits without a key file, such as the output of `openssl rand -hex 32`
-  ulimits: {name: nofile, value: 64000, keeps-soft-limit: true}
+  ulimits: {name: nofile, value: 64000}
   files: {set-by: keyFile, must-be: private}
   initial-secrets: [MONGO_INITDB_ROOT_PASSWORD, MONGODB_ROOT_PASSWORD, MONGODB_PASSWORD]
   passwords:
@@ -2161,7 +2161,7 @@ rabbitmq:
     # The cookie can also be a file in a volume.
     - {set-by: [ERLANG_COOKIE, setcookie], write: "RABBITMQ_ERLANG_COOKIE=${{ secret ERLANG_COOKIE }}", into: environment, with-peers: true}
   member-names: [hostname]
-  ulimits: {name: nofile, value: 65536, keeps-soft-limit: true}
+  ulimits: {name: nofile, value: 65536}
   files: {path: /var/lib/rabbitmq/.erlang.cookie, must-be: private}
   initial-secrets: [RABBITMQ_DEFAULT_PASS]
   ready:

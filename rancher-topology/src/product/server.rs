@@ -169,7 +169,7 @@ fn is_newest(tag: &str) -> bool {
 impl Image {
     /// Returns whether one of `volumes` is mounted on a folder that the image declares.
     fn has_volume_of(&self, volumes: &[String]) -> bool {
-        let mut targets = volumes.iter().filter_map(|volume| volume.split(':').nth(1));
+        let mut targets = volumes.iter().filter_map(|volume| Some(scalar::Mount::of(volume)?.target));
         targets.any(|target| self.volumes.iter().any(|own| own == target.trim_end_matches('/')))
     }
 

@@ -141,7 +141,7 @@ impl Reach<'_> {
     fn relevant<'w>(&self, ends: impl Iterator<Item = &'w ReachEndpoint>) -> Option<BTreeSet<ServiceId>> {
         let topology = self.topology;
         // A rule for any server on a node also opens that port of the node.
-        if topology.container_firewall.is_some() {
+        if topology.has_container_firewall() {
             return None;
         }
         let mut services = BTreeSet::new();
@@ -190,7 +190,7 @@ impl Reach<'_> {
             balancers: self.targets.iter().map(|targets| targets.contains(&node)).collect(),
             haproxies: topology.haproxies().map(|(_, own)| own.nodes.contains(&node)).collect(),
             services,
-            pool: topology.container_firewall.map(|_| topology[node].pool),
+            pool: topology.has_container_firewall().then_some(topology[node].pool),
             own: self.own_answers(topology[node].pool).iter().map(|answer| answer.ports).collect(),
         }
     }

@@ -16,10 +16,12 @@ use crate::scalar::Ports;
 use crate::topology::{InstanceId, NodeId, ServiceId, ServiceKind, SubnetId};
 
 impl Reach<'_> {
-    /// Returns the rules of a client that the file describes, if the file has `container-firewall`.
+    /// Returns the rules of a client that the file describes, unless `container-firewall` is off.
     fn rules_of(&self, client: &ReachEndpoint) -> Option<(InstanceId, Vec<ContainerRule>)> {
         let topology = self.topology;
-        topology.container_firewall?;
+        if !topology.has_container_firewall() {
+            return None;
+        }
         let ReachEndpoint::End(ConnectionEndpoint::Instance(instance)) = client else { return None };
         let (service, node) = (topology[*instance].service, topology[*instance].node);
         if topology[service].kind == ServiceKind::Balancer {

@@ -17,7 +17,7 @@ const MOST_REPORTERS: usize = 5;
 
 impl Resolver<'_> {
     pub(super) fn alerts(&mut self, topology: &Topology) -> Option<Alerts> {
-        let spec = self.document.alerts.as_ref()?;
+        let spec = self.document.alert_receivers()?;
         let webhook = self.secret_url("webhook", &spec.webhook);
         let heartbeat = spec.heartbeat.as_ref().and_then(|own| self.secret_url("heartbeat", own));
         let reporters = self.reporters(topology, spec);

@@ -60,6 +60,12 @@ impl Resolver<'_> {
     }
 }
 
+/// Returns whether the storage can hold the archive of a database.
+pub(super) fn is_possible(topology: &Topology, server: ServiceId, section: &document::Backups) -> bool {
+    let repository = format!("{}/{}", section.to.for_restic(topology.region()), topology[server].name);
+    locate(section, &repository).and_then(|archive| check_bucket(topology, server, archive)).is_ok()
+}
+
 /// A message and its help.
 type Problem = (&'static str, &'static str);
 

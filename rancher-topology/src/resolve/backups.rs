@@ -9,10 +9,11 @@ use super::{Resolver, archives};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::decode::stands_for;
 use crate::document::{
-    self, Document, Environment, FolderCopy, FromModel, Lost, OneOrMany, Provider, Scope, Spanned, TrafficTo,
+    self, Document, Environment, FolderCopy, FromModel, Lost, OneOrMany, OrNone, Provider, Scope, Spanned,
+    TrafficTo,
 };
 use crate::product::{Kept, Server, data_folders, named_or_recognised, stored_data};
-use crate::scalar::{Connection, Days, Name, Storage};
+use crate::scalar::{Connection, Days, Mount, Name, Storage};
 use crate::topology::backups::secret_with;
 use crate::topology::bridges::digest;
 use crate::topology::{
@@ -28,7 +29,7 @@ const ENDPOINT: &str = "backup-storage";
 /// Returns `None` if no service has backups.
 pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnostic>) -> Option<Document> {
     let services =
-        || document.services.iter().filter_map(|(name, own)| Some((name, own, own.backup.as_ref()?)));
+        || document.services.iter().filter_map(|(name, own)| Some((name, own, own.wanted_backup()?)));
     // A section with an error is missing from the document, but not from the file.
     let has_written_section = || {
         document
@@ -36,28 +37,13 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
             .iter()
             .any(|key| matches!(&key.path[..], [name] if stands_for("Document", name, "backups")))
     };
-    let section = match (&document.backups, services().next()) {
+    let section = match (document.backup_storage(), services().next()) {
         (Some(section), Some(_)) => section,
         (None, Some((.., backup))) if !has_written_section() || !lost.values => {
             errors.push(
                 Diagnostic::error("missing-key", "`backup` needs the section `backups`", backup.span)
                     .help("name the place at the top level of the file: `backups: {to: s3://BUCKET}`. \
                          A service that is not a known database also needs `backup: {schedule: …, copy: stopped}`"),
-            );
-            return None;
-        }
-        // That database lacks `placement`, which has been reported.
-        (Some(_), None) if document.databases.values().any(|database| database.backup.is_some()) => {
-            return None;
-        }
-        (Some(section), None) if !lost.values => {
-            errors.push(
-                Diagnostic::error(
-                    "missing-key",
-                    "no service has `backup`, so nothing is stored here",
-                    section.to.span,
-                )
-                .help("write `backup: \"30 2 * * *\"` in each service with data, and in each database with `placement`"),
             );
             return None;
         }
@@ -81,7 +67,8 @@ pub(super) fn expand(document: &Document, lost: &Lost, errors: &mut Vec<Diagnost
             let Some(job) = job.filter(|job| !expanded.services.contains_key(job)) else {
                 errors.push(
                     Diagnostic::error("reserved-name", format!("`backup` cannot create the job `{text}`"), span)
-                        .help("rename the service that has this name, or shorten the name of this one to 50 characters"),
+                        .help("rename the service that has this name, or shorten the name of this one to 50 characters. \
+                               If you make its backups yourself, write `backup: none`"),
                 );
                 continue;
             };
@@ -180,14 +167,18 @@ fn traffic(
 }
 
 /// A message and its help.
-type Refusal = (String, String);
+pub(super) type Refusal = (String, String);
 
 impl<'d> Resolver<'d> {
     pub(super) fn backups(&mut self, topology: &mut Topology) {
         let document = self.document;
+        let declines_all = matches!(document.backups, Some(OrNone::None));
+        for (service, spec) in topology.parts.services.iter_mut().zip(document.services.values()) {
+            service.needs_no_backup = declines_all || matches!(spec.backup, Some(OrNone::None));
+        }
         // The errors of the methods do not wait for a missing section.
         let methods = self.backup_methods(topology);
-        let Some(section) = &document.backups else { return };
+        let Some(section) = document.backup_storage().filter(|_| !methods.is_empty()) else { return };
         // A renamed cluster keeps its backups.
         let cluster = document.renamed_from.first().unwrap_or(&document.name).as_str();
         let environment = topology.environment.as_ref().map_or_default(|name| format!(".{name}"));
@@ -206,12 +197,16 @@ impl<'d> Resolver<'d> {
             }
             let repository = format!("{folder}/{name}");
             let archive = self.archive(topology, service, backup, section, &repository);
+            // A default has the location of the storage, and a program's document has no locations at all.
+            let is_assumed = |span| span == section.to.span && span != Span::default();
             services.push(Backup {
                 service,
                 jobs: [save, check].map(ServiceId),
                 schedule: backup.schedule.value.clone(),
                 repository,
                 archive,
+                has_assumed_schedule: is_assumed(backup.schedule.span),
+                has_assumed_archive: backup.archive.as_ref().is_none_or(|archive| is_assumed(archive.span)),
                 secret_suffix: backup.secret_suffix.as_deref().cloned(),
                 folders: folders(topology, service, backup.copy.is_none()),
                 exclude: backup.exclude.iter().map(|pattern| pattern.value.to_string()).collect(),
@@ -243,7 +238,7 @@ impl<'d> Resolver<'d> {
     ) -> Vec<(ServiceId, &'d document::Backup, BackupMethod)> {
         let mut methods = Vec::new();
         for (service, spec) in topology.service_ids().zip(self.document.services.values()) {
-            let Some(backup) = &spec.backup else { continue };
+            let Some(backup) = spec.wanted_backup() else { continue };
             match method(topology, service, backup.copy) {
                 Ok(method) => methods.push((service, &backup.value, method)),
                 Err((message, help)) => self.contradiction(backup.span, message, &help),
@@ -280,7 +275,7 @@ impl<'d> Resolver<'d> {
         written: Option<&Spanned<document::Access>>,
     ) -> Option<Spanned<document::Access>> {
         let mut nodes = topology.all_backups().iter().flat_map(|own| &topology[own.service].placement);
-        let to = self.document.backups.as_ref().filter(|_| nodes.any(|node| topology[*node].pool == pool));
+        let to = self.document.backup_storage().filter(|_| nodes.any(|node| topology[*node].pool == pool));
         let Some((Storage::Aws(bucket), span)): Option<(_, Span)> =
             to.map(|own| (&own.to.storage, own.to.span))
         else {
@@ -316,7 +311,7 @@ fn missing_volume(topology: &Topology, id: ServiceId) -> Refusal {
     let help = match folder.refused {
         Some(position) => {
             let volume = &service.volumes[position];
-            let source = volume.split(':').next().unwrap_or_default();
+            let source = Mount::of(volume).map_or_default(|mount| mount.source);
             format!(
                 "replace `{volume}` with `{source}:{}`; if `{source}` has data of an older version, deploy with `--upgrade {name}`",
                 folder.mount
@@ -333,7 +328,11 @@ fn secret_in_place_of(setting: &str, product: &document::Product) -> Option<Stri
     product.initial_secrets.iter().map(ToString::to_string).find(|variable| variable.ends_with(&ending))
 }
 
-fn method(topology: &Topology, id: ServiceId, copy: Option<FolderCopy>) -> Result<BackupMethod, Refusal> {
+pub(super) fn method(
+    topology: &Topology,
+    id: ServiceId,
+    copy: Option<FolderCopy>,
+) -> Result<BackupMethod, Refusal> {
     const STOPPED: &str =
         "write `backup: {schedule: …, copy: stopped}`, which stops the service while its folders are copied";
     let (service, product) = (&topology[id], named_or_recognised(topology, id));

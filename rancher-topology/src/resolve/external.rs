@@ -92,7 +92,7 @@ impl Resolver<'_> {
         if let Some(node) = inside.first()
             && inside.len() as u64 >= 1 << (32 - range.prefix_len())
         {
-            let help = if self.document.backups.as_ref().is_some_and(|own| own.to.span == span) {
+            let help = if self.document.backup_storage().is_some_and(|own| own.to.span == span) {
                 "under `backups`, also name the server with its port: `traffic-to: \"POOL:22\"`"
             } else {
                 "correct the address, or use the node's pool instead of an endpoint"

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Edit, Span};
 use crate::document::{self, Spanned};
-use crate::scalar::{FileMode, FileOwner};
+use crate::scalar::{FileMode, FileOwner, Mount};
 use crate::topology::files::is_windows_script;
 use crate::topology::{ConfigFile, Known, contains};
 
@@ -116,7 +116,7 @@ impl Resolver<'_> {
             ));
         }
         for volume in &spec.volumes {
-            let target = volume.split(':').nth(1).unwrap_or_default().trim_end_matches('/');
+            let target = Mount::of(volume).map_or_default(|mount| mount.target).trim_end_matches('/');
             if contains(path, target) {
                 let message = format!("a volume is mounted at the path of the file `{}`", path.value);
                 let help = "remove the volume or the file";

@@ -113,10 +113,8 @@ fn add_keepalived(
     own.peer_protocols.push(VRRP);
     // At shutdown, this order hands the address over before `haproxy` stops.
     own.after.extend(haproxy);
-    if topology.has_default(crate::topology::EditionDefault::UnitScripts) {
-        let path = Haproxy::KEEPALIVED_INTERFACE_SCRIPT.to_owned();
-        own.files.push(ConfigFile { path, ..own.files[0].clone() });
-    }
+    let path = Haproxy::KEEPALIVED_INTERFACE_SCRIPT.to_owned();
+    own.files.push(ConfigFile { path, ..own.files[0].clone() });
     if haproxy.is_none() {
         let (path, mode) = (Haproxy::KEEPALIVED_CHECK.to_owned(), Known::stated(FileMode::EXECUTABLE));
         own.files.push(ConfigFile { path, mode, ..own.files[0].clone() });
@@ -212,6 +210,7 @@ fn process(
         environment: Vec::new(),
         volumes: Vec::new(),
         disposable: Vec::new(),
+        needs_no_backup: false,
         assets: Vec::new(),
         title: None,
         commands: Vec::new(),

@@ -42,6 +42,7 @@ impl Resolver<'_> {
             health_check,
             is_sticky: false,
             compresses: false,
+            streams_requests: false,
             is_http2: false,
             error_page: None,
             span: spec.span,
@@ -64,7 +65,6 @@ impl Resolver<'_> {
             certificate: spec.certificate.as_deref().or(spec.certificate_secret.as_deref()).cloned(),
             certificate_is_secret: spec.certificate_secret.is_some(),
             has_default_group: spec.stated_forward().is_some(),
-            has_fixed_priorities: false,
             extra_certificates: sorted(spec.extra_certificates.iter().map(|name| name.value.clone())),
             tls_policy: (kind.is_v2() && spec.listen.protocol.needs_certificate()).then(|| {
                 Known::or(

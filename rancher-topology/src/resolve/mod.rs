@@ -19,6 +19,7 @@ mod data_disk;
 mod database_clusters;
 mod database_users;
 mod databases;
+pub(crate) mod default_backups;
 mod deploy;
 mod disposable;
 mod domains;
@@ -73,7 +74,7 @@ use indexmap::IndexMap;
 pub(crate) use self::hosts::ssh_entry;
 pub(crate) use self::remote_names::PUBLIC_TRAFFIC;
 use crate::diagnostic::{Diagnostic, Edit, MOST_MISTAKES, Span, nearest};
-use crate::document::{Document, Lost, Named, Spanned};
+use crate::document::{Document, Lost, Named, OrNone, Spanned};
 use crate::scalar::{Name, means_internet};
 use crate::topology::derived::DerivedEntry;
 use crate::topology::references::Checker;
@@ -108,6 +109,17 @@ pub(crate) fn resolve(document: &Document, lost: &Lost) -> Resolution {
 }
 
 pub(crate) fn resolve_with(document: &Document, lost: &Lost, moved_jobs: MovedJobs) -> Resolution {
+    let mut resolution = without_default_backups(document, lost, moved_jobs.clone());
+    let Some(topology) = resolution.topology.as_ref().filter(|_| !lost.values) else { return resolution };
+    let defaults = default_backups::find(document, topology);
+    if !defaults.is_empty() {
+        return without_default_backups(&default_backups::add(document, defaults), lost, moved_jobs);
+    }
+    resolution.refused.extend(default_backups::unused_storage(document));
+    resolution
+}
+
+pub(crate) fn without_default_backups(document: &Document, lost: &Lost, moved_jobs: MovedJobs) -> Resolution {
     let mut errors = Vec::new();
     let expansion = short_forms::Expansion::of(document, lost, &mut errors);
     let document = expansion.document();
@@ -191,15 +203,12 @@ impl<'d> Resolver<'d> {
         let load_balancers = self.load_balancers(&subnets);
         let parts = Parts {
             name: document.name.value.clone(),
-            edition: crate::topology::edition::resolve(
-                document.edition.as_ref().map(|edition| edition.value),
-            ),
             renamed_from: renamed::former_names(&document.name, &document.renamed_from),
             title: document.title.as_ref().map(|title| title.value.clone()),
             environment: document.chosen.as_ref().map(|chosen| chosen.name.clone()),
             deploy: self.deploy(*network.provider),
             network,
-            container_firewall: document.container_firewall.as_ref().map(|mode| mode.value),
+            container_firewall: document.container_firewall_mode(),
             subnets,
             overlays,
             bridges,
@@ -219,6 +228,7 @@ impl<'d> Resolver<'d> {
             wireguard: None,
             acme: None,
             alerts: None,
+            needs_no_alerts: matches!(document.alerts, Some(OrNone::None)),
             kubernetes: None,
             rancher_1: None,
             assertions: Vec::new(),

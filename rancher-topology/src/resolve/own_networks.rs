@@ -1,4 +1,4 @@
-//! Divides the service network among the services, if the file has `container-firewall`.
+//! Divides the service network among the services, unless `container-firewall` is off.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -8,12 +8,43 @@ use itertools::Itertools as _;
 
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
+use crate::document::{ContainerFirewall, Document};
+use crate::scalar::Engine;
 use crate::topology::bridges::digest;
 use crate::topology::{Bridge, Known, NodeId, OwnNetwork, Service, Topology};
 
+impl Document {
+    pub(crate) fn has_container_firewall(&self) -> bool {
+        *self.container_firewall_mode() != ContainerFirewall::Off
+    }
+
+    /// The size of the service network depends on the mode, so it follows from the document alone.
+    pub(super) fn container_firewall_mode(&self) -> Known<ContainerFirewall> {
+        if let Some(mode) = &self.container_firewall {
+            Known::stated(mode.value)
+        } else if self.nodes.values().any(|pool| is_too_old(&pool.engine)) {
+            Known::assumed(ContainerFirewall::Off, "it needs Docker 20.10, and a pool has an older one")
+        } else if self.services.values().all(|service| service.unit.is_some() || service.run.is_some()) {
+            Known::assumed(ContainerFirewall::Off, "no service is a container")
+        } else {
+            Known::assumed(
+                ContainerFirewall::Enforce,
+                "a container needs only the connections that it declares",
+            )
+        }
+    }
+}
+
+fn is_too_old(engine: &Engine) -> bool {
+    engine.is_docker() && !engine.version.at_least(20, 10)
+}
+
 impl Resolver<'_> {
     pub(super) fn own_networks(&mut self, topology: &mut Topology) {
-        let Some(key) = &self.document.container_firewall else { return };
+        if !topology.has_container_firewall() {
+            return;
+        }
+        let key = self.document.container_firewall.as_ref().map_or(self.document.name.span, |mode| mode.span);
         let range = *topology.network.service_network;
         let mut taken = BTreeSet::new();
         for id in topology.service_ids() {
@@ -21,21 +52,22 @@ impl Resolver<'_> {
                 continue;
             }
             let Some(subnet) = free_subnet(range, &topology[id].name, &taken) else {
-                let span =
-                    self.document.network.service_network.as_ref().map_or(key.span, |range| range.span);
+                let span = self.document.network.service_network.as_ref().map_or(key, |range| range.span);
                 let error = unusable(
                     format!("the service network {range} has no room for `{}`", topology[id].name),
                     span,
                 );
                 let why = format!("each service needs a /{} of it", OwnNetwork::PREFIX_LENGTH);
-                self.error(error.why(why).help("write a larger range as `service-network` under `network`"));
+                self.error(
+                    error.why(why).help(or_off("write a larger range as `service-network` under `network`")),
+                );
                 return;
             };
             taken.insert(subnet);
             topology.parts.services[id.position()].own_network =
                 Some(own_network(topology, &topology[id], subnet));
         }
-        self.check_docker_versions(topology, key.span);
+        self.check_docker_versions(topology, key);
     }
 
     /// Reports the services that would need such a network, and cannot have it.
@@ -57,18 +89,22 @@ impl Resolver<'_> {
                 bridge.reason_to_stay()
             );
             let help = "put the service and its neighbours into that bridge alone, or remove that key from the bridge";
-            self.error(unusable(message, service.span).why(why).help(help));
+            self.error(unusable(message, service.span).why(why).help(or_off(help)));
         }
         if service.mounts().any(|mount| mount.target == "/etc/hosts")
             || service.files.iter().any(|file| file.path == "/etc/hosts")
         {
             let error = unusable(format!("`{name}` has its own /etc/hosts"), service.span);
-            self.error(error.why("that file has the names of the other services").help("use `extra-hosts`"));
+            self.error(
+                error.why("that file has the names of the other services").help(or_off("use `extra-hosts`")),
+            );
         }
         if most_on_one_node(&service.placement) > OwnNetwork::MOST_FIXED_ADDRESSES {
             let message =
                 format!("`{name}` has more than {} containers on a node", OwnNetwork::MOST_FIXED_ADDRESSES);
-            self.error(unusable(message, service.span).help("lower its `scale`, or give it more nodes"));
+            self.error(
+                unusable(message, service.span).help(or_off("lower its `scale`, or give it more nodes")),
+            );
         }
         true
     }
@@ -78,7 +114,7 @@ impl Resolver<'_> {
         let pools: BTreeSet<_> =
             confined.flat_map(|service| &service.placement).map(|node| topology[*node].pool).collect();
         for pool in pools.into_iter().map(|id| &topology[id]) {
-            if pool.has_docker() && !pool.engine.version.at_least(20, 10) {
+            if is_too_old(&pool.engine) {
                 let message = format!(
                     "`container-firewall` needs Docker 20.10, and `{}` has {}",
                     pool.name, pool.engine
@@ -125,6 +161,10 @@ fn own_network(topology: &Topology, service: &Service, subnet: Ipv4Net) -> OwnNe
 
 fn most_on_one_node(placement: &[NodeId]) -> usize {
     placement.iter().counts().into_values().max().unwrap_or(0)
+}
+
+fn or_off(remedy: &str) -> String {
+    format!("{remedy}. `container-firewall: off` also avoids this, and lets containers open any connection")
 }
 
 fn unusable(message: String, span: Span) -> Diagnostic {

@@ -5,9 +5,7 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, Environment, Naming, OnChange, Restart, Spanned};
 use crate::scalar::FileOwner;
 use crate::topology::sandbox::KNOWN_UNITS;
-use crate::topology::{
-    EditionDefault, Known, Logging, Process, Runtime, Service, ServiceNetwork, StartedBy, contains,
-};
+use crate::topology::{Known, Logging, Process, Runtime, Service, ServiceNetwork, StartedBy, contains};
 
 /// The types of units that are not services. Source: systemd.unit(5).
 const OTHER_UNITS: [&str; 10] =
@@ -79,7 +77,7 @@ impl Resolver<'_> {
         let (kind, keys) = if spec.is_container() {
             ("container", process_keys(spec))
         } else {
-            ("host process", container_keys(spec, service.span, self.has_sandbox(spec)))
+            ("host process", container_keys(spec, service.span, Self::has_sandbox(spec)))
         };
         for (key, span, help) in keys {
             let Some(span) = span else { continue };
@@ -88,12 +86,11 @@ impl Resolver<'_> {
         }
     }
 
-    fn has_sandbox(&self, spec: &document::Service) -> bool {
+    fn has_sandbox(spec: &document::Service) -> bool {
         let is_known = |unit: &str| {
             KNOWN_UNITS.contains(&format!("{}.service", unit.trim().trim_end_matches(".service")).as_str())
         };
-        self.document.edition.as_deref().is_some_and(|edition| *edition >= EditionDefault::Sandboxes.since())
-            && spec.unit.as_ref().is_none_or(|unit| is_known(unit))
+        spec.unit.as_ref().is_none_or(|unit| is_known(unit))
     }
 
     fn invalid(&mut self, value: &Spanned<String>, what: &str, help: &str) {

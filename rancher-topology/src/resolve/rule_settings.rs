@@ -5,8 +5,8 @@ use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, AccessLog, LoadBalancerKind, Maintenance, Spanned};
 use crate::scalar::{AddressRange, Name};
 use crate::topology::{
-    EditionDefault, External, ExternalId, HostRedirect, Listener, Page, Parts, RuleClient, RuleSettings,
-    TargetGroup, Topology,
+    External, ExternalId, HostRedirect, Listener, Page, Parts, RuleClient, RuleSettings, TargetGroup,
+    Topology,
 };
 
 /// The headers that frame a message. Source: RFC 9110, sections 7.6.1 and 8; RFC 9112, section 6.
@@ -15,7 +15,6 @@ const FRAMING_HEADERS: [&str; 5] =
 
 impl Resolver<'_> {
     pub(super) fn rule_settings(&mut self, topology: &mut Topology) {
-        let has_fixed_priorities = topology.has_default(EditionDefault::FixedRulePriorities);
         let Parts { load_balancers, externals, .. } = &mut topology.parts;
         for (balancer, balancer_spec) in load_balancers.iter_mut().zip(self.document.load_balancers.values())
         {
@@ -37,7 +36,6 @@ impl Resolver<'_> {
             }
             for (listener, spec) in balancer.listeners.iter_mut().zip(&balancer_spec.listeners) {
                 listener.logs_all = access_log.is_some_and(|written| written.value == AccessLog::All);
-                listener.has_fixed_priorities = has_fixed_priorities;
                 self.host_redirects(listener, spec);
                 for (rule, rule_spec) in listener.rules.iter_mut().zip(&spec.rules) {
                     rule.settings = self.settings_of_rule(rule_spec, externals, listener.logs_all);
@@ -236,6 +234,9 @@ impl Resolver<'_> {
         group.is_sticky = sticky.is_some_and(|written| written.value);
         let compress = self.one_value("compress", specs.iter().filter_map(|spec| spec.compress.as_ref()));
         group.compresses = compress.is_some_and(|written| written.value);
+        let streams =
+            self.one_value("stream-requests", specs.iter().filter_map(|spec| spec.stream_requests.as_ref()));
+        group.streams_requests = streams.is_some_and(|written| written.value);
         let http2 = self.one_value("http2", specs.iter().filter_map(|spec| spec.http2.as_ref()));
         group.is_http2 = http2.is_some_and(|written| written.value);
         let page = self.one_value("error-page", specs.iter().filter_map(|spec| spec.error_page.as_ref()));

@@ -43,8 +43,8 @@ impl Document {
     pub(crate) fn free_range(&self) -> Ipv4Net {
         let taken = self.ranges();
         let is_free = |range: &Ipv4Net| !taken.iter().any(|net| net.contains(range) || range.contains(net));
-        // The first block has the networks from before that key, which exist until their containers are replaced.
-        let (prefix, blocks) = if self.container_firewall.is_some() {
+        // The first block has the networks of the mode `off`, which exist until their containers are replaced.
+        let (prefix, blocks) = if self.has_container_firewall() {
             (DIVIDED_PREFIX, &PRIVATE[1..])
         } else {
             (PREFIX, &PRIVATE[..])

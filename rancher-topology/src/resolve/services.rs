@@ -167,6 +167,7 @@ impl Resolver<'_> {
                 environment: self.environment(&spec.environment, pools),
                 volumes: self.volumes(name, &spec.volumes),
                 disposable: Vec::new(),
+                needs_no_backup: false,
                 assets: Vec::new(),
                 commands: self.named_commands(spec),
                 files: self.files(spec),

@@ -130,6 +130,9 @@ fn rule_settings(fields: &mut Fields, settings: &RuleSettings, group: &TargetGro
     fields.maybe("error-page", group.error_page.as_ref().map(|page| text(&page.source)));
     let headers = settings.response_headers.iter();
     fields.named("response-headers", headers.map(|(name, value)| (name.clone(), text(value))));
+    if group.streams_requests {
+        fields.add("stream-requests", Shown::Truth(true));
+    }
     if group.compresses {
         fields.add("compress", Shown::Truth(true));
     }

@@ -2,7 +2,7 @@
 
 use crate::Topology;
 use crate::scalar::Name;
-use crate::topology::{Acme, AcmeDns, Alerts, Backup, BackupMethod, Backups, EditionDefault, Mesh};
+use crate::topology::{Acme, AcmeDns, Alerts, Backup, BackupMethod, Backups, Mesh};
 
 use super::Shown;
 use super::databases::{database, database_cluster};
@@ -18,14 +18,12 @@ use super::values::{Fields, count, known, number, text, traffic, word};
 pub fn resolved(topology: &Topology) -> Shown {
     let mut all = Fields::default();
     all.add("name", text(&topology.name));
-    all.add("edition", known(&topology.edition, |edition| number(&edition.year())));
-    all.named("edition-defaults", edition_defaults(topology));
     all.maybe("environment", topology.environment.as_ref().map(text));
     all.maybe("title", topology.title.as_ref().map(text));
     all.list("renamed-from", topology.renamed_from.iter().map(text));
     all.add("deploy", known(&topology.deploy, word));
     all.add("network", network(topology));
-    all.maybe("container-firewall", topology.container_firewall.as_ref().map(text));
+    all.add("container-firewall", known(&topology.container_firewall, text));
     all.maybe("mesh", topology.wireguard.as_ref().map(wireguard));
     all.named(
         "overlays",
@@ -115,20 +113,6 @@ pub fn resolved(topology: &Topology) -> Shown {
     all.done()
 }
 
-/// Lists the defaults that depend on the edition and concern this topology, also those that it does not have yet.
-fn edition_defaults(topology: &Topology) -> impl Iterator<Item = (String, Shown)> {
-    EditionDefault::ALL.iter().filter(|default| default.concerns(topology)).map(|default| {
-        let is_on = topology.has_default(*default);
-        let reason = format!(
-            "{} edition {}, {}",
-            if is_on { "since" } else { "with" },
-            default.since(),
-            default.effect()
-        );
-        (default.id().to_owned(), Shown::Assumed(Box::new(Shown::Truth(is_on)), reason))
-    })
-}
-
 fn acme(acme: &Acme) -> Shown {
     let mut own = Fields::default();
     own.add("directory", known(&acme.directory, text));
@@ -174,15 +158,24 @@ fn backups(topology: &Topology, backups: &Backups) -> Shown {
     all.maybe("region", backups.region.as_ref().map(text));
     let service = |backup: &Backup| {
         let mut own = Fields::default();
-        own.add("schedule", text(&backup.schedule));
+        let assumed_if = |is_assumed, value, reason: &str| {
+            if is_assumed { Shown::Assumed(Box::new(value), reason.to_owned()) } else { value }
+        };
+        let reason = "with `backups`, a known database is dumped each night";
+        own.add("schedule", assumed_if(backup.has_assumed_schedule, text(&backup.schedule), reason));
         if let BackupMethod::Copy(state) = &backup.method {
             own.add("copy", word(state));
         }
         own.list("data", backup.folders.iter().map(text));
         own.list("exclude", backup.exclude.iter().map(text));
         own.add("repository", text(&backup.repository));
-        if backup.archive.is_some() {
-            own.add("archive", Shown::Truth(true));
+        if topology.database_with_server(backup.service).is_some() {
+            let reason = match backup.archive {
+                Some(_) => "a lost server then costs a minute of writes instead of a day",
+                None => "this storage cannot hold one. `archive: true` prints the reason",
+            };
+            let archives = Shown::Truth(backup.archive.is_some());
+            own.add("archive", assumed_if(backup.has_assumed_archive, archives, reason));
         }
         own.maybe("secret-suffix", backup.secret_suffix.as_ref().map(text));
         (topology[backup.service].name.to_string(), own.done())

@@ -1,6 +1,6 @@
 //! The changes that a deployment makes to a recorded topology. No handle and no derived value depends on them.
 
-use super::{Runtime, ServiceId, Topology};
+use super::{Origin, Runtime, ServiceId, Topology};
 use crate::scalar::{Days, Name};
 
 impl Topology {
@@ -12,6 +12,11 @@ impl Topology {
     /// Adds to `renamed_from`, so that a rollback can undo a rename.
     pub fn add_former_names(&mut self, names: impl IntoIterator<Item = Name>) {
         self.parts.renamed_from.extend(names);
+    }
+
+    /// Treats the mode of the container firewall as written, because this version has run with it. So a rollback can change the mode.
+    pub const fn confirm_container_firewall(&mut self) {
+        self.parts.container_firewall.origin = Origin::Stated;
     }
 
     /// Raises the `keep` of the backups, so that a rollback deletes no backup.

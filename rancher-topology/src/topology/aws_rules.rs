@@ -33,8 +33,6 @@ pub struct AwsRule<'l> {
     pub sources: Vec<IpNet>,
     /// The action for the requests that meet all conditions.
     pub action: AwsAction<'l>,
-    /// True if it follows from the `domain` of a service.
-    pub(crate) is_of_site: bool,
 }
 
 /// The action of an [`AwsRule`].
@@ -66,30 +64,18 @@ impl AwsRule<'_> {
     }
 
     /// Returns whether the priority follows from the condition, and not from the position.
-    pub(crate) const fn has_fixed_priority(&self) -> bool {
+    #[must_use]
+    pub const fn has_fixed_priority(&self) -> bool {
         self.priority >= aws_priorities::FIRST
     }
 }
 
 impl Listener {
     /// Returns the rules of this listener on an Application Load Balancer, in the order in which they are tried.
-    #[must_use]
-    pub fn aws_rules(&self) -> Vec<AwsRule<'_>> {
-        if self.has_fixed_priorities {
-            return self.rules_with_fixed_priorities();
-        }
-        let mut rules: Vec<_> =
-            self.rules.iter().flat_map(|rule| self.reached_rules(rule, &rule.hosts)).collect();
-        rules.extend(self.rules.iter().filter_map(|rule| self.unreached_rule(rule, &rule.hosts)));
-        // A new redirect at the end changes the priority of no other rule.
-        let position = if self.needs_redirects_first() { 0 } else { rules.len() };
-        rules.splice(position..position, self.redirect_rules());
-        number_by_position(&mut rules);
-        rules
-    }
-
+    ///
     /// Only the written rules keep their positions, because only the user knows which of them overlap.
-    fn rules_with_fixed_priorities<'l>(&'l self) -> Vec<AwsRule<'l>> {
+    #[must_use]
+    pub fn aws_rules<'l>(&'l self) -> Vec<AwsRule<'l>> {
         let (mut sites, written): (Vec<_>, Vec<_>) = self.rules.iter().partition(|rule| rule.site.is_some());
         let (mut rules, mut last_redirects) = (Vec::new(), self.redirect_rules());
         if self.needs_redirects_first() {
@@ -165,7 +151,6 @@ impl Listener {
             paths: Vec::new(),
             sources: Vec::new(),
             action: AwsAction::Redirect(&redirect.to),
-            is_of_site: false,
         });
         redirects.collect()
     }
@@ -174,12 +159,6 @@ impl Listener {
     fn needs_redirects_first(&self) -> bool {
         let is_wildcard = |host: &String| host.contains(['*', '?']);
         self.rules.iter().any(|rule| rule.hosts.is_empty() || rule.hosts.iter().any(is_wildcard))
-    }
-
-    /// Returns whether fixed priorities would change any rule of this listener.
-    pub(super) fn has_rules_for_fixed_priorities(&self) -> bool {
-        self.rules.iter().any(|rule| rule.site.is_some() || rule.settings.is_in_maintenance)
-            || !self.host_redirects.is_empty() && !self.needs_redirects_first()
     }
 }
 
@@ -196,7 +175,6 @@ fn aws_rule<'l>(
         paths: rule.paths.clone(),
         sources: sources.to_vec(),
         action,
-        is_of_site: rule.site.is_some(),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The backups of services.
 
-use super::{Known, ServiceId, Topology};
+use super::{Known, NodeId, ServiceId, Topology};
 use crate::diagnostic::Span;
 use crate::document::{FolderCopy, ProductBackup};
 use crate::scalar::{Days, Name, Repository, Schedule};
@@ -41,6 +41,8 @@ pub struct Backup {
     pub method: BackupMethod,
     /// The place of its log, if that is archived.
     pub archive: Option<Archive>,
+    pub(crate) has_assumed_schedule: bool,
+    pub(crate) has_assumed_archive: bool,
     /// The end of the names of its secrets, if it does not share them with the other services.
     pub secret_suffix: Option<Name>,
 }
@@ -152,6 +154,17 @@ impl Topology {
     #[must_use]
     pub fn backup_of(&self, service: ServiceId) -> Option<&Backup> {
         self.all_backups().iter().find(|own| own.service == service)
+    }
+
+    /// Returns the backups that have a folder of a service on a node. They can be those of a neighbour that shares it.
+    #[must_use]
+    pub fn backup_with(&self, id: ServiceId, node: NodeId, path: &str) -> Option<&Backup> {
+        self.all_backups().iter().find(|backup| {
+            let Some(position) = backup.folder_with(path) else { return false };
+            // A pattern can leave out the whole folder of a neighbour, if that lies inside the copied one.
+            let may_be_excluded = !backup.exclude.is_empty() && backup.folders[position] != path;
+            backup.service == id || !may_be_excluded && self[backup.service].placement.contains(&node)
+        })
     }
 
     /// Returns true if a service archives its log.

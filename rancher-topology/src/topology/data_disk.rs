@@ -34,6 +34,12 @@ impl DataDisk {
 }
 
 impl Topology {
+    /// Returns whether a folder or a volume is on a data disk with daily snapshots.
+    #[must_use]
+    pub fn has_snapshots_of(&self, node: NodeId, path: &str) -> bool {
+        self.pool_of(node).data_disk.as_ref().is_some_and(|disk| disk.holds(path) && *disk.snapshots > 0)
+    }
+
     /// Returns whether a folder or a volume is on the data disk of a node, which outlives its machine.
     #[must_use]
     pub fn is_on_data_disk(&self, node: NodeId, path: &str) -> bool {

@@ -42,7 +42,7 @@ impl Haproxy {
     pub const KEEPALIVED_CONFIG: &str = "/etc/keepalived/keepalived.conf";
     /// The path of the drop-in that finds the interface for `keepalived`.
     pub const KEEPALIVED_DROP_IN: &str = "/etc/systemd/system/keepalived.service.d/interface.conf";
-    /// The path of the script that the drop-in runs, since edition 2027.
+    /// The path of the script that the drop-in runs.
     pub const KEEPALIVED_INTERFACE_SCRIPT: &str = "/etc/keepalived/find-interface.sh";
     /// The path of the check for a direct address. SELinux does not confine the scripts in this folder.
     pub const KEEPALIVED_CHECK: &str = "/usr/libexec/keepalived/kubernetes-ready";

@@ -22,7 +22,6 @@ pub(crate) mod derived;
 pub(crate) mod described;
 mod domain;
 pub(crate) mod domain_routes;
-pub(crate) mod edition;
 mod endpoint;
 mod existing;
 pub(crate) mod external;
@@ -86,7 +85,6 @@ pub use described::{Address, Attribute, Described};
 pub(crate) use described::{NEW_CACHE_PASSWORD, in_words};
 pub use domain::Domain;
 pub use domain_routes::{DomainRoute, RouteAction};
-pub use edition::EditionDefault;
 pub use endpoint::{Endpoint, EndpointError};
 pub use external::External;
 pub use files::{ConfigFile, Sources};
@@ -233,8 +231,6 @@ impl Deref for Topology {
 pub struct Parts {
     /// The name.
     pub name: Name,
-    /// The set of defaults.
-    pub edition: Known<crate::document::Edition>,
     /// The former names of the cluster, oldest first.
     pub renamed_from: Vec<Name>,
     /// A one-line description.
@@ -243,8 +239,10 @@ pub struct Parts {
     pub environment: Option<Name>,
     /// The cluster's network.
     pub network: Network,
-    /// The treatment of the connections that containers open without a `traffic-to`. With `None`, they work and are not recorded.
-    pub container_firewall: Option<crate::document::ContainerFirewall>,
+    /// The treatment of the connections that containers open without a `traffic-to`.
+    pub container_firewall: Known<crate::document::ContainerFirewall>,
+    /// True if the file has `alerts: none`.
+    pub needs_no_alerts: bool,
     /// The encrypted network between the nodes, from the key `mesh`.
     pub wireguard: Option<Wireguard>,
     /// The tool that deploys the rendered files to the nodes.

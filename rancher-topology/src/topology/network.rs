@@ -252,8 +252,6 @@ pub struct Listener {
     pub(crate) issued: Vec<super::Domain>,
     /// True if the first target group gets the traffic that matches no rule.
     pub(crate) has_default_group: bool,
-    /// True if the rules on AWS get their priorities from their conditions.
-    pub(crate) has_fixed_priorities: bool,
     /// The names of more certificates, chosen by the requested host name.
     pub extra_certificates: Vec<Name>,
     /// The AWS security policy, if the listener of an application or network load balancer terminates TLS.

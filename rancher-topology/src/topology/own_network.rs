@@ -157,10 +157,16 @@ impl Topology {
         Some(Ipv4Addr::from_bits(OwnNetwork::gateway_of(network.subnet).to_bits() + offset))
     }
 
+    /// Returns whether the undeclared connections of containers are blocked or recorded.
+    #[must_use]
+    pub fn has_container_firewall(&self) -> bool {
+        *self.container_firewall != ContainerFirewall::Off
+    }
+
     /// Returns whether the firewall drops the undeclared connections of a service.
     #[must_use]
     pub fn confines(&self, service: ServiceId) -> bool {
-        self.container_firewall == Some(ContainerFirewall::Enforce)
+        *self.container_firewall == ContainerFirewall::Enforce
             && self.own_network(service).is_some()
             && self[self.namespace_service(service)].started_by == StartedBy::Person
     }

@@ -1,6 +1,6 @@
 //! The restrictions under which systemd runs a host process.
 
-use super::{EditionDefault, InstanceId, ServiceKind, Topology};
+use super::{InstanceId, ServiceKind, Topology};
 
 /// The units of packages whose needs are known, and which have no sandbox of their own.
 pub(crate) const KNOWN_UNITS: [&str; 3] = ["etcd.service", "haproxy.service", "patroni.service"];
@@ -22,10 +22,7 @@ impl Topology {
         let id = self[instance].service;
         let service = &self[id];
         let process = service.process()?;
-        if !self.has_default(EditionDefault::Sandboxes)
-            || !self.pool_of(self[instance].node).supports_sandboxes()
-            || service.privileged
-        {
+        if !self.pool_of(self[instance].node).supports_sandboxes() || service.privileged {
             return None;
         }
         if KNOWN_UNITS.contains(&process.unit.as_str()) {

@@ -87,6 +87,8 @@ pub struct Service {
     pub volumes: Vec<String>,
     /// The named volumes and folders of the node whose contents the service can lose, without a slash at the end.
     pub disposable: Vec<String>,
+    /// True if the file has `backup: none` for it, or `backups: none`.
+    pub needs_no_backup: bool,
     /// The folders of the image that also get the files of the neighbouring versions, without a slash at the end.
     pub assets: Vec<String>,
     /// The commands for an operator, each with its name and its arguments.

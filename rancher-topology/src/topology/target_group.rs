@@ -25,6 +25,8 @@ pub struct TargetGroup {
     pub is_sticky: bool,
     /// True if the load balancer compresses text.
     pub compresses: bool,
+    /// True if the load balancer forwards a request before its body has arrived.
+    pub streams_requests: bool,
     /// True if the targets get HTTP/2.
     pub is_http2: bool,
     /// The page for the requests that get no response from a target.

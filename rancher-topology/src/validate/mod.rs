@@ -304,10 +304,17 @@ fn silences(allow: &Allowance, finding: &Diagnostic) -> bool {
     allow.id.as_str() == finding.id && place(finding).is_none_or(|place| allow.holds_at(place))
 }
 
+/// Stored files can name these under `allow`.
+const RETIRED_LINTS: [&str; 1] = ["etcd-compaction"];
+
 /// Returns the finding for an `allow` entry that suppressed nothing.
 fn check_unused_allow(allow: &Allowance, added: &[Lint], all_lints_ran: bool) -> Option<Diagnostic> {
     let id = &allow.id;
     let entry = id.span.to(allow.reason.span);
+    if RETIRED_LINTS.contains(&id.as_str()) {
+        let finding = unused_allow::LINT.finding(format!("`{}` finds nothing any more", id.value), id.span);
+        return Some(finding.why("a default has replaced this lint").fix(vec![Edit::Remove { span: entry }]));
+    }
     let Some(lint) = added.iter().find(|lint| *id == lint.id).or(lint(id)) else {
         // Only the tool that owns a prefix knows its lints, and two tools can share one.
         let is_foreign = id.split_once('/').is_some_and(|(prefix, name)| {

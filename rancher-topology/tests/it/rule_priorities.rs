@@ -1,4 +1,4 @@
-//! The priorities of the listener rules for sites on AWS, with and without `edition`.
+//! The priorities of the listener rules for sites on AWS.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -20,8 +20,6 @@ services:
   keys: {image: 'a:1.0.0', listen: 80, domain: example.org/desk/help/a/b/c, clients: staff, maintenance: true}
   shop: {image: 'a:1.0.0', listen: 80, domain: shop.example.org, maintenance: true}
 ";
-
-const EDITION: &str = "name: museum => edition: 2027\nname: museum";
 
 fn site(name: &str, domain: &str) -> String {
     format!("  {name}: {{image: 'a:1.0.0', listen: 80, domain: {domain}}}")
@@ -62,31 +60,34 @@ fn remedies(before: &str, after: &str) -> BTreeSet<&'static str> {
 }
 
 #[test]
-fn both_editions_give_each_request_the_same_answer() {
-    let written = "load-balancers: {sites: {listeners: {listen: 443/https, rules: [{path: /desk/help/x, forward: 9/http}]}}}";
-    for text in [SITES.to_owned(), edited(SITES, written)] {
-        let [old, new] = [text.clone(), edited(&text, EDITION)].map(|text| load(&text).unwrap());
-        for host in ["example.org", "example.net", "www.example.org", "shop.example.org", "other.example.org"]
-        {
-            for path in
-                ["/", "/desk", "/desktop", "/desk/a", "/desk/help/x", "/desk/help/y", "/desk/help/a/b/c/d"]
-            {
-                for client in ["192.0.2.1", "203.0.113.1", "203.0.113.200"] {
-                    let [was, is] = [&old, &new]
-                        .map(|topology| answer(https(topology), host, path, client.parse().unwrap()));
-                    assert_eq!(was, is, "{host}{path} from {client}");
-                }
-            }
-        }
+fn a_request_gets_the_answer_of_the_longest_path() {
+    let topology = load(SITES).unwrap();
+    let answer = |host, path, client: &str| answer(https(&topology), host, path, client.parse().unwrap());
+    let (staff, stranger) = ("192.0.2.1", "203.0.113.200");
+    let [home, desk, help] = ["/", "/desk", "/desk/help"].map(|path| answer("example.org", path, staff));
+    assert!(home != desk && desk != help && help != home);
+    let status = |code: u16| Some(format!("the status {code}"));
+    for (host, path, client, expected) in [
+        ("example.net", "/desk", stranger, home.clone()),
+        ("example.org", "/desktop", stranger, home),
+        ("example.org", "/desk/a", staff, desk),
+        ("example.org", "/desk/a", stranger, status(403)),
+        ("example.org", "/desk/help/y", stranger, help),
+        ("example.org", "/desk/help/a/b/c/d", staff, status(503)),
+        ("example.org", "/desk/help/a/b/c/d", stranger, status(403)),
+        ("shop.example.org", "/", stranger, status(503)),
+        ("www.example.org", "/desk", staff, Some("a redirect to example.org".to_owned())),
+        ("other.example.org", "/", staff, None),
+    ] {
+        assert_eq!(answer(host, path, client), expected, "{host}{path} from {client}");
     }
 }
 
 /// Applied states have these numbers, so a change of them would delete and create every rule.
 #[test]
 fn the_priorities_never_change() {
-    assert_eq!(rules(SITES).into_keys().collect::<Vec<_>>(), (1..=12).collect::<Vec<_>>());
     assert_eq!(
-        rules(&edited(SITES, EDITION)).into_keys().collect::<Vec<_>>(),
+        rules(SITES).into_keys().collect::<Vec<_>>(),
         [
             12_618, 12_629, 12_718, 14_500, 22_168, 22_379, 23_168, 32_336, 33_912, 39_321, 40_537, 46_418,
             47_321
@@ -96,7 +97,7 @@ fn the_priorities_never_change() {
 
 #[test]
 fn an_addition_leaves_every_rule_alone() {
-    let before = edited(SITES, EDITION);
+    let before = SITES.to_owned();
     for edit in [
         site("new", "example.org/api"),
         site("new", "example.org/desk/help/a"),
@@ -115,27 +116,21 @@ fn an_addition_leaves_every_rule_alone() {
 
 #[test]
 fn the_remedy_for_moved_rules_fits_the_file() {
-    let fixed = edited(SITES, EDITION);
     let rule = |host: &str, port: u16| format!("{{host: {host}, forward: {port}/http}}");
     let written = format!(
         "load-balancers: {{sites: {{listeners: {{listen: 443/https, rules: [{}]}}}}}}",
         rule("a.example.org", 8)
     );
     let inserted = format!("rules: [ => rules: [{}, ", rule("b.example.org", 9));
-    for (before, edits, remedy) in [
-        (SITES, site("new", "example.org/a/b/c/d/e/f/g/h/i/j/k/l/m").as_str(), "With `edition: 2027`"),
-        (SITES, EDITION, "deletes these rules and creates them again"),
-        (&edited(&fixed, &written), &inserted, "at the end of `rules`"),
-    ] {
-        let found = remedies(before, &edited(before, edits));
-        assert!(found.len() == 1 && found.iter().all(|text| text.contains(remedy)), "{edits}: {found:?}");
-    }
+    let before = edited(SITES, &written);
+    let found = remedies(&before, &edited(&before, &inserted));
+    assert!(found.len() == 1 && found.iter().all(|text| text.contains("at the end of `rules`")), "{found:?}");
 }
 
 #[test]
 fn of_two_domains_with_one_priority_the_first_keeps_it() {
     // The band of such long paths has only 100 priorities, and these two get the same.
-    let before = edited(SITES, &format!("{EDITION} && {}", site("old", "example.org/a/b/c/d")));
+    let before = edited(SITES, &site("old", "example.org/a/b/c/d"));
     let old_rules = rules(&before);
     let keeps_rules = |after: &str| {
         let new_rules = rules(after);

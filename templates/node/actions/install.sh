@@ -97,6 +97,31 @@ restart_all() {
     record_restarts
 }
 
+# After a failed deployment, a healthy container would read untested files at its next start.
+restore_files() { # NAMES with commas
+    local name path lines=() staged=() broken=''
+    was_healthy || return 0
+    choose_mode
+    find_outdated
+    for name in ${1//,/ }; do
+        if [[ " $OUTDATED " != *" $name "* ]]; then
+            if is_well "$name"; then continue; fi
+            broken+=" $name"
+        fi
+        while IFS=$TAB read -r _ _ path; do
+            if [ ! -e "$KEPT_FOLDER/$path" ] || [ ! -e "$ETC/$path" ] || cmp -s "$KEPT_FOLDER/$path" "$ETC/$path"; then continue; fi
+            staged+=("$KEPT_FOLDER/$path$TAB$ETC/$path") lines+=("$(digest "$KEPT_FOLDER/$path")  $ETC/$path")
+        done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
+    done
+    if [ -z "${staged[*]-}" ]; then return; fi
+    read_list
+    write_list "${LIST_LINES[@]}" "${lines[@]}" # never empty
+    stage_all "${staged[@]}"                    # never empty
+    put_staged "${staged[@]}"                   # never empty
+    for name in $broken; do attempt docker restart "$name"; done
+    report changed true
+}
+
 # Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
 run_due_jobs() {
     local name job node

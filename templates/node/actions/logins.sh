@@ -1,5 +1,5 @@
 # --- install.sh --logins ---------------------------------------------------------------------------------------------
-# Owns the order in which sshd is restricted to keys. Only a deployment does that, because it can prove a new login.
+# Owns the order in which sshd is restricted to keys. Only a deployment or the playbook does that, because they can prove a new login.
 
 LOGINS_TIMER=rancher-gen-logins
 

@@ -1,5 +1,5 @@
 # --- uninstalling ---------------------------------------------------------------------------------------------------
-# Owns the removal of units, containers, networks and files. Data stays.
+# Owns the removal of units, containers, networks and files. Data stays, and so do the firewall and the automatic updates.
 
 # Takes the node's name from what is installed, and refuses another node's folder.
 installed_here() {
@@ -15,8 +15,18 @@ installed_here() {
     fi
 }
 
+# A forgotten machine still has data, so it must not become more open. The old containers of a hand-back need their ports.
+stays_as_protection() { # TARGET
+    if [ "$ACTION" != uninstall ] || accepts firewall-removal; then return 1; fi
+    case $1 in
+    "$ETC"/iptables/* | "$UNITS"/rancher-gen-firewall[.@]* | "$UNITS"/docker.service.d/*-firewall.conf) ;;
+    "$APT_SETTINGS" | /etc/needrestart/conf.d/rancher-gen.conf) ;;
+    *) return 1 ;;
+    esac
+}
+
 uninstall_all() {
-    local target kept=() folders=()
+    local target kept=() protections=() folders=()
     if ! has_list; then
         # A first deployment can have stopped after the exchange of the keys.
         leave_mesh
@@ -35,7 +45,9 @@ uninstall_all() {
     if live; then remove_copies_of_backups; fi
     retire_processes all
     # Targets first: they stop what they started.
-    for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done
+    for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do
+        stays_as_protection "$UNITS/$target" || retire "$target"
+    done
     if live && has_engine; then
         end_stand_ins
         forget_site_ports
@@ -44,16 +56,18 @@ uninstall_all() {
         remove_network
     fi
     leave_mesh
-    if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
+    if live && [ -e "$FIREWALL" ] && ! stays_as_protection "$FIREWALL"; then run bash "$FIREWALL" stop; fi
     progress remove-files
     say "$NODE: files"
     while IFS= read -r target; do
         if [ "$target" = "$DAEMON" ] && [ -e "$ROOT$target" ] && ! ours "$target"; then continue; fi
-        if [ ! -e "$ROOT$target" ] || ours "$target" || ! refuses edited-files; then
+        if [ -e "$ROOT$target" ] && stays_as_protection "$target"; then
+            protections+=("$(list_line_of "$target")")
+        elif [ ! -e "$ROOT$target" ] || ours "$target" || ! refuses edited-files; then
             take_away "$target"
         else
             say "  keep $target: it was edited"
-            kept+=("$(list_lines | grep -F "  $target")")
+            kept+=("$(list_line_of "$target")")
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
@@ -70,12 +84,13 @@ uninstall_all() {
     remove_secret_files
     remove_certificates ''
     if [ -n "${kept[*]-}" ]; then
-        write_list "${kept[@]}" ${folders[@]+"${folders[@]}"} # never empty
+        write_list "${kept[@]}" ${protections[@]+"${protections[@]}"} ${folders[@]+"${folders[@]}"} # never empty
         forget_originals
         take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
         die "some files were edited and are still there; --accept edited-files removes them"
     fi
-    forget_list
+    # The list lets a later installation replace these files.
+    if [ -n "${protections[*]-}" ]; then write_list "${protections[@]}" ${folders[@]+"${folders[@]}"}; else forget_list; fi # never empty
     forget_originals
     if live; then forget_updates; fi
     # A hand-back that fails is run again from this folder.
@@ -85,4 +100,22 @@ uninstall_all() {
     fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
+    if [ -n "${protections[*]-}" ]; then
+        say "  the firewall and the automatic updates stay too. To remove them, run install.sh of a rendered folder with: --uninstall --accept firewall-removal"
+    fi
+}
+
+# A machine that has left a running cluster must not keep its secrets. Without their password, the backups would be lost.
+erase_secrets() { # NAMES of the passwords of backups that other nodes have, with commas
+    local name lines=''
+    if is_installed; then die "this node is still installed, so it needs its secrets"; fi
+    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE"; fi
+    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, so none was erased:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
+    for name in "${!SECRET_LINES[@]}"; do
+        if [[ $name != BACKUP_PASSWORD* || ,$1, == *,"$name",* ]]; then continue; fi
+        lines+=${SECRET_LINES[$name]}$'\n'
+        say "  note: $SECRETS_FILE keeps $name, because it can be the last copy"
+    done
+    replace_secrets "${lines%$'\n'}"
+    remove_site_keys
 }

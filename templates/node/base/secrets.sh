@@ -5,6 +5,8 @@
 
 . secrets/variable.sh
 
+. secrets/mask.sh
+
 . secrets/read.sh
 
 . certificates/names.sh

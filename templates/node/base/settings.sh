@@ -16,8 +16,9 @@ NODE='' ADDRESSES='' MODES='' ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STA
 BUILT='' ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=() KERNEL_MODULES='' SELINUX_BOOLEANS='' TAKES_OVER='' NAMES=() PORTS=() MOUNTS=() NETWORKS=()
 # With a mesh, ADDRESSES is the address in the tunnel, and this one tells the machine from others.
 MACHINE_ADDRESS=''
-# The defaults of an edition.
-ALLOWS_ONLY_KEYS='' SYNCHRONISES_CLOCK=''
+# Set if administrators come over SSH, and so can prove that a key is enough.
+ALLOWS_ONLY_KEYS=''
+CONTAINER_FIREWALL_MODE='' ASSUMES_CONTAINER_FIREWALL=''
 # From kubernetes.conf. KUBERNETES is the name of its host process.
 KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
 K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_ENTRANCES='' K8S_FIXED=() K8S_CHECKSUMS=()

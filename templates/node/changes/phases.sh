@@ -17,6 +17,7 @@ announce_installation() {
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then
         tell_ufw
+        tell_new_sandboxes
         tell_large_mtu
         announce_mode_change
     fi
@@ -167,6 +168,21 @@ announce_end() { # STARTS from before and after the change
     fi
 }
 
+# A process can fail long after its start, when it first writes to a folder that has become read-only.
+tell_new_sandboxes() {
+    local name unit
+    if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
+    for name in $PROCESSES; do
+        is_process "$name" && find_process_setting "$HERE" "$name" unit || continue
+        unit=$PROCESS_SETTING
+        if has_sandbox "$HERE/systemd/$unit" && ! has_sandbox "$UNITS/$unit"; then
+            say "  note: $name gets a sandbox: /etc and /usr become read-only except for its \`data\`, and its /tmp is private. \`privileged: true\` prevents that"
+        fi
+    done
+}
+
+has_sandbox() { grep -qsx ProtectSystem=full "$1" "$1".d/*.conf; } # UNIT-FILE
+
 # Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
 tell_log_driver() {
     local driver
@@ -239,8 +255,11 @@ prepare() {
     plan
     report_differences
     units_are_whole
+    refuse_assumed_container_firewall
     check_container_firewall
     if check_neighbours; then
+        # Only now is it known whether a take-over has containers to stop.
+        refuse_assumed_container_firewall
         check_ports
         needed
         provide_assets

@@ -17,7 +17,7 @@ check_upkeep() {
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
 }
 
-# Without `ssh-keys-only`, passwords are the administrator's choice, unless the whole internet can try them.
+# With Systems Manager, passwords are the administrator's choice, unless the whole internet can try them.
 check_passwords() {
     local settings port place='' users ALLOWS_ONLY_KEYS
     command -v sshd >/dev/null || return 0

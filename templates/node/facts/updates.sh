@@ -27,13 +27,13 @@ held_updates() {
 TIMESYNCD=/lib/systemd/systemd-timesyncd
 
 lacks_time_service() {
-    [ -n "$SYNCHRONISES_CLOCK" ] && [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
+    [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
 }
 
 # timedatectl does not offer a masked service.
 has_stopped_time_service() {
     local answer
-    [ -n "$SYNCHRONISES_CLOCK" ] && has_unsynchronised_clock || return 1
+    has_unsynchronised_clock || return 1
     answer=$(timeout 5 timedatectl show -p CanNTP -p NTP 2>/dev/null)
     has_line "$answer" CanNTP=yes && has_line "$answer" NTP=no
 }

@@ -11,6 +11,8 @@ has_empty_list() { has_list && [ ! -s "$ROOT$LIST" ]; }
 
 list_lines() { print_file "$ROOT$LIST"; }
 
+list_line_of() { list_lines | awk -v target="$1" 'substr($0, 67) == target'; } # TARGET
+
 listed_folders() { list_lines | grep '^folder '; }
 
 find_digest_of_list() { find_digest "$ROOT$LIST"; }

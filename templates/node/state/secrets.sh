@@ -49,6 +49,8 @@ install_secrets() {
     write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
 }
 
+replace_secrets() { if [ -n "$1" ]; then write_private "$SECRETS_FILE" "$1"; else change rm -f "$SECRETS_FILE"; fi; } # LINES
+
 # A file for each secret that a deployment has begun to change, with its line from before. The end of a deployment removes them.
 EARLIER_SECRETS=$STATE/earlier-secrets
 

@@ -14,10 +14,21 @@ pub(super) fn with(keys: &str, rest: &str) -> String {
 
 /// The short files of these tests leave out the volumes and settings that a real server needs.
 pub(super) fn is_mistake_of_the_test(finding: &Diagnostic) -> bool {
-    let is_about_server = ["data-", "product-", "backup-exclude", "quorum-unstated"]
-        .iter()
-        .any(|start| finding.id.starts_with(start));
-    finding.severity == Severity::Error && !is_about_server
+    const LEFT_OUT: [&str; 12] = [
+        "backup-exclude",
+        "data-divided",
+        "data-partly-in-container",
+        "data-under-host-name",
+        "data-without-volume",
+        "product-address",
+        "product-health",
+        "product-peers",
+        "product-replication",
+        "product-settings",
+        "product-version",
+        "quorum-unstated",
+    ];
+    finding.severity == Severity::Error && !LEFT_OUT.contains(&finding.id)
 }
 
 #[track_caller]

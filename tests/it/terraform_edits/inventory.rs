@@ -253,9 +253,6 @@ fn the_key_and_the_logs_have_their_rights() {
 }
 
 #[test]
-fn only_the_new_edition_aborts_all_uploads() {
-    for (edition, expected) in [("edition: 2027", true), ("", false)] {
-        let tree = terraform_tree(&edited(INVENTORY, &[("edition: 2027", edition)]));
-        assert_eq!(file(&tree, "terraform/setup.tf").contains("\"uploads\""), expected);
-    }
+fn the_bucket_aborts_all_uploads() {
+    assert!(file(&terraform_tree(INVENTORY), "terraform/setup.tf").contains("\"uploads\""));
 }

@@ -73,19 +73,15 @@ fn each_rule_does_what_it_says() {
 }
 
 #[test]
-fn the_new_edition_confines_the_proxy_and_refuses_weak_ciphers() {
+fn the_proxy_is_confined_and_refuses_weak_ciphers() {
     for path in [oldest(), newest()] {
-        for (edition, accepts_weak, root) in [("", true, "/"), ("edition: 2027\n", false, "/var/lib/haproxy")]
-        {
-            let lab = Lab::start(&format!("{REPLICAS}{edition}"), &path);
-            let answers = |cipher: &str| {
-                lab.get(&format!("https://example.com/ --tls-max 1.2 --ciphers {cipher}"))
-                    .starts_with("HTTP/")
-            };
-            assert!(answers("ECDHE-ECDSA-AES128-GCM-SHA256"), "{edition}");
-            assert_eq!(answers("ECDHE-ECDSA-AES128-SHA"), accepts_weak, "{edition}");
-            assert_eq!(lab.root_of_proxy().to_str(), Some(root));
-        }
+        let lab = Lab::start(REPLICAS, &path);
+        let answers = |cipher: &str| {
+            lab.get(&format!("https://example.com/ --tls-max 1.2 --ciphers {cipher}")).starts_with("HTTP/")
+        };
+        assert!(answers("ECDHE-ECDSA-AES128-GCM-SHA256"));
+        assert!(!answers("ECDHE-ECDSA-AES128-SHA"));
+        assert_eq!(lab.root_of_proxy().to_str(), Some("/var/lib/haproxy"));
     }
 }
 

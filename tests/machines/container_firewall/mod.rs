@@ -26,7 +26,7 @@ fn file(site: &Site, version: &str, mode: &str, traffic_to: &str) -> String {
     command: [/busybox, nc, -w3, store, '80', -e, /busybox, 'true']
 "
     );
-    format!("edition: 2027\n{key}{}{more}", site.file(version))
+    format!("{key}{}{more}", site.file(version))
 }
 
 /// Returns whether a container of n-1 can open a connection.

@@ -77,7 +77,7 @@ fn three_servers_of_0_1_6_keep_their_mesh_leader_orders_and_backups() {
 }
 
 #[test]
-fn three_servers_of_0_1_6_take_the_edition_without_a_lost_order() {
+fn three_servers_of_0_1_6_take_the_defaults_without_a_lost_order() {
     let mut shop = Shop::new();
     shop.edit(FIREWALL, "");
     run_released(&shop.cluster, "0.1.6", &format!("deploy --yes {SECRETS}"));
@@ -89,7 +89,7 @@ fn three_servers_of_0_1_6_take_the_edition_without_a_lost_order() {
     let containerd = |shop: &Shop| shop.cluster.run("s1", "systemctl show -P MainPID containerd");
     let (before, former_containerd) = (untouched(&shop), containerd(&shop));
 
-    shop.edit("mesh:", "edition: 2027\nmesh:");
+    shop.edit("mesh:", "container-firewall: off\nmesh:");
     assert_says(&shop.deploy(""), "turns off ssh passwords");
     shop.await_order("");
     let roles = shop.assert_whole();

@@ -1,4 +1,4 @@
-//! A new Debian 13 server after one `deploy` with edition 2027. The clock, the mirror and the clients are stand-ins.
+//! A new Debian 13 server after one `deploy`. The clock, the mirror and the clients are stand-ins.
 
 mod logins;
 mod updates;
@@ -15,7 +15,6 @@ const PEOPLE: People = People { operator: "203.0.113.200/24", stranger: "203.0.1
 
 const SERVER: &str = "
 name: shop
-edition: 2027
 nodes: {all: {os: debian-13, engine: docker-26, hosts: {s1: 203.0.113.11}}}
 endpoints:
   admins: {addresses: 203.0.113.200, traffic-to: 'all:22'}

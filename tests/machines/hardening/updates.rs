@@ -80,7 +80,7 @@ fn updates_restart_no_voter_and_a_pending_restart_is_an_alert() {
     cluster.watch(&["s1"], 7);
     assert_eq!(hook.texts().concat().matches("RESOLVED").count(), 3, "{:?}", hook.texts());
 
-    // Without its list of held packages, nothing may go on updating.
-    cluster.deploy(&file.replace("edition: 2027", ""), "");
-    assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "");
+    // A forgotten machine goes on updating.
+    cluster.ends_with(0, "uninstall --yes");
+    assert_eq!(cluster.run("s1", "apt-config shell IS_ON APT::Periodic::Unattended-Upgrade"), "IS_ON='1'");
 }

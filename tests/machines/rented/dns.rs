@@ -16,7 +16,6 @@ use crate::support::wait::eventually;
 
 const FILE: &str = r#"
 name: shop
-edition: 2027
 acme:
   directory: https://198.51.100.250:14000/dir
   dns:

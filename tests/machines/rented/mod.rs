@@ -17,7 +17,6 @@ use crate::support::wait::eventually;
 
 const ONE: &str = r#"
 name: shop
-edition: 2027
 acme: https://198.51.100.250:14000/dir
 nodes:
   app:
@@ -35,7 +34,6 @@ services:
 
 const THREE: &str = r#"
 name: shop
-edition: 2027
 acme: https://198.51.100.250:14000/dir
 nodes:
   app:

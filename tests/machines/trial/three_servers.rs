@@ -5,7 +5,6 @@ use crate::support::cli::assert_says;
 use crate::support::wait::eventually;
 
 const FILE: &str = r#"name: shop
-edition: 2027
 mesh: wireguard
 container-firewall: enforce
 nodes:

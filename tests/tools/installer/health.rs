@@ -162,6 +162,18 @@ FACT[out_of_memory]=false FACT[error]=$(leak); looked_well web; echo "$WHY""#,
 }
 
 #[test]
+fn a_value_is_masked_in_each_encoding() {
+    let table = include_str!("../../data/masks.tsv").lines().filter(|row| !row.starts_with('#'));
+    let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
+    let mut cases = Vec::new();
+    for row in table {
+        let [value, text, masked] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
+        cases.push((format!("mask_values {} <<<{}", quoted(value), quoted(text)), masked));
+    }
+    Node::new().check("", &Vec::from_iter(cases.iter().map(|(command, masked)| (command.as_str(), *masked))));
+}
+
+#[test]
 fn a_dependency_is_explained_if_it_keeps_restarting_or_failed_before_this_run() {
     let setup = r#"
 systemctl() {

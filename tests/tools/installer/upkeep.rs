@@ -30,7 +30,7 @@ const APT: &str = r#"unset -f apt-get; export APT_CONFIG=~/apt.conf
     }"#;
 
 #[test]
-fn without_the_edition_passwords_are_named_only_on_a_public_port() {
+fn without_ssh_deployments_passwords_are_named_only_on_a_public_port() {
     let warning = "…sshd accepts passwords on port 22…";
     Node::new().check(
         SETUP,
@@ -102,7 +102,7 @@ fn a_process_with_a_replaced_program_needs_a_reboot() {
 
 #[test]
 fn a_time_service_starts_only_where_none_runs() {
-    let setup = r#"SYNCHRONISES_CLOCK=yes TIMESYNCD=~/timesyncd STILL=yes DRY=yes
+    let setup = r#"TIMESYNCD=~/timesyncd STILL=yes DRY=yes
         command() { [ -n "${HAS_CHRONY-}" ]; }
         timedatectl() { if [[ $* == *CanNTP* ]]; then tr , '\n' <<<"$SERVICE"; else echo "NTPSynchronized=${SYNCHRONISED-no}"; fi; }
         decide() { lacks_time_service && echo install; start_time_service; }"#;
@@ -115,7 +115,6 @@ fn a_time_service_starts_only_where_none_runs() {
             ("SERVICE=CanNTP=no,NTP=no HAS_CHRONY=yes decide", ""),
             ("SERVICE=CanNTP=no,NTP=no SYNCHRONISED=yes decide", ""),
             ("SERVICE=CanNTP=no,NTP=no IN_CONTAINER=yes decide", ""),
-            ("SERVICE=CanNTP=no,NTP=no SYNCHRONISES_CLOCK= decide", ""),
         ],
     );
 }

@@ -24,7 +24,17 @@ fn every_product_is_valid_with_all_roles_and_features_and_as_a_copy() {
             "services: {{s: {{unit: s, placement: n, product: {name}, product-role: {roles:?}, features: {features:?}}}}}"
         ));
         let found = validate(&text).findings;
-        let lacks_settings = |id: &str| id.starts_with("product-") || id == "kubernetes-by-hand";
+        let lacks_settings = |id: &str| {
+            [
+                "product-address",
+                "product-health",
+                "product-peers",
+                "product-replication",
+                "product-settings",
+                "kubernetes-by-hand",
+            ]
+            .contains(&id)
+        };
         assert!(
             found.iter().all(|one| one.severity != Severity::Error || lacks_settings(one.id)),
             "{name}: {found:#?}"

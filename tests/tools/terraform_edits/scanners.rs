@@ -17,10 +17,7 @@ const LOGS_AND_KEY: &str = "  provider: aws
 ";
 
 fn reviewed_example() -> Project {
-    let mut text = edited(&web_aws(), &[("  provider: aws\n", LOGS_AND_KEY)]);
-    if !text.contains("\nedition:") {
-        text.push_str("edition: 2027\n");
-    }
+    let text = edited(&web_aws(), &[("  provider: aws\n", LOGS_AND_KEY)]);
     let project = Project::new();
     project.render(&text, &[]);
     // A comment that hides a result is no pass.

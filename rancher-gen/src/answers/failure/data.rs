@@ -6,7 +6,7 @@ use rancher_topology::Topology;
 use rancher_topology::failure::{Failure, Outcome, Simulation, Thing};
 use rancher_topology::product::stored_data;
 use rancher_topology::rollout::{DataNeed, data_need};
-use rancher_topology::topology::{Backup, NodeId, ServiceId, Traffic, TrafficTarget};
+use rancher_topology::topology::{NodeId, ServiceId, Traffic, TrafficTarget};
 use serde::Serialize;
 
 use super::words::listed;
@@ -60,19 +60,12 @@ pub(crate) fn goes_with_node(topology: &Topology, outcome: &Outcome, node: NodeI
         || outcome.failures.iter().any(|failure| matches!(failure, Failure::Zone(_)))
 }
 
-/// Returns the backup that has a folder of a service. Services can share a folder, so it can belong to a neighbour.
-pub(crate) fn backup_with<'t>(
-    topology: &'t Topology,
-    id: ServiceId,
-    node: NodeId,
-    path: &str,
-) -> Option<&'t Backup> {
-    topology.all_backups().iter().find(|backup| {
-        let Some(position) = backup.folder_with(path) else { return false };
-        // A pattern can leave out the whole folder of a neighbour, if that lies inside the copied one.
-        let may_be_excluded = !backup.exclude.is_empty() && backup.folders[position] != path;
-        backup.service == id || !may_be_excluded && topology[backup.service].placement.contains(&node)
-    })
+/// Kubernetes has the snapshots of its etcd. Rancher 1.x keeps its data in its database, and its containers only share their settings.
+pub(crate) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
+    let service = &topology[id];
+    let is_of_rancher =
+        topology.rancher_1.is_some() && service.started_by != rancher_topology::topology::StartedBy::Person;
+    !is_of_rancher && !service.kind.is_tunnel() && !topology.is_of_kubernetes(id)
 }
 
 /// Returns the most hours of writes that go with a folder's disk, or `None` for all its data, and the same in words.
@@ -83,12 +76,7 @@ pub(crate) fn extent(
     path: &str,
     is_lost: &dyn Fn(&NodeId) -> bool,
 ) -> (Option<u32>, String) {
-    let backup = backup_with(topology, id, node, path);
-    let has_snapshots = topology
-        .pool_of(node)
-        .data_disk
-        .as_ref()
-        .is_some_and(|disk| topology.is_on_data_disk(node, path) && *disk.snapshots > 0);
+    let backup = topology.backup_with(id, node, path);
     let has_failed = |storage: &Traffic| match &storage.to {
         TrafficTarget::Pool(pool) => topology[*pool].nodes.iter().any(is_lost),
         TrafficTarget::Services(ids) => ids.iter().flat_map(|id| &topology[*id].placement).all(is_lost),
@@ -106,7 +94,9 @@ pub(crate) fn extent(
             let excluded = if backup.exclude.is_empty() { "" } else { ", and its excluded files" };
             (Some(hours), format!("up to {hours} h of writes, those since its last backup{excluded}"))
         }
-        _ if has_snapshots => (Some(24), "up to 24 h of writes, those since the last snapshot".to_owned()),
+        _ if topology.has_snapshots_of(node, path) => {
+            (Some(24), "up to 24 h of writes, those since the last snapshot".to_owned())
+        }
         Some(_) => (None, "that data for good, unless its backups are on another machine".to_owned()),
         None => (None, "that data for good: it has no `backup`".to_owned()),
     }

@@ -68,9 +68,13 @@ pub(in crate::cli) struct Args {
     /// All other changes of the file are still deployed
     #[arg(long, value_name = "SERVICE", value_delimiter = ',', hide_short_help = true)]
     pub(super) only_build: Vec<String>,
-    /// If a step fails, restore the earlier images, files and firewalls. The exit code is still 1
+    /// If a step fails, restore the earlier version even if a job or a new image may have changed data. The exit
+    /// code is still 1
     #[arg(long)]
     pub(super) rollback_on_failure: bool,
+    /// If a step fails, leave the new containers in place, for example to look at them
+    #[arg(long, conflicts_with = "rollback_on_failure", hide_short_help = true)]
+    pub(super) no_rollback: bool,
     /// Install this many nodes at the same time, for example to start a new quorum on them. Default: one node
     /// first, then batches that leave two thirds of each service's replicas running
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=64), hide_short_help = true)]
@@ -163,6 +167,7 @@ impl Args {
             mode: None,
             open_firewalls: false,
             rollback_on_failure: false,
+            no_rollback: false,
         }
     }
 
@@ -176,6 +181,7 @@ impl Args {
         options.retire.clone_from(&self.retire);
         options.secrets_files.clone_from(&self.secrets);
         options.rollback_on_failure = self.rollback_on_failure;
+        options.no_rollback = self.no_rollback;
         options.repository =
             self.common.input.file().and_then(Path::parent).map(|folder| Path::new(".").join(folder));
         options.folder = options.repository.clone().unwrap_or_default();

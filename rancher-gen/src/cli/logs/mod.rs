@@ -6,6 +6,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Stdio;
 
 use crate::exit::Exit;
+use crate::template::built_in_file;
 use rancher_topology::Topology;
 use rancher_topology::scalar::Duration;
 
@@ -137,16 +138,23 @@ fn service_name<'t>(topology: &'t Topology, name: &'t str) -> &'t str {
 
 /// Returns the script that prints a log. It takes the options of `journalctl`, and translates them for Docker.
 fn command(instance: &Instance, options: &str) -> String {
-    let check = environment_check(&instance.host);
-    if let Some(unit) = &instance.unit {
-        return format!(
-            "{check}; exec journalctl --no-pager -q -o short-iso {options} -u {} 2>&1",
-            quoted(unit)
-        );
-    }
-    let options = options.replace("-n ", "--tail ").replace('@', "");
-    format!("{check}; {NEEDS_DOCKER}; exec docker logs {options} {} 2>&1", quoted(&instance.name))
+    let (check, reader) = if let Some(unit) = &instance.unit {
+        ("true", format!("journalctl --no-pager -q -o short-iso {options} -u {}", quoted(unit)))
+    } else {
+        let options = options.replace("-n ", "--tail ").replace('@', "");
+        (NEEDS_DOCKER, format!("docker logs {options} {}", quoted(&instance.name)))
+    };
+    // The secrets never leave the node, so it applies the mask.
+    let functions = ["secrets/insert.sh", "secrets/read.sh", "secrets/mask.sh"].map(built_in_file).concat();
+    format!(
+        "{}; {check}\n{functions}\n{READ_SECRETS}\n{reader} 2>&1 | mask_values \"${{ALL_VALUES[@]}}\"",
+        environment_check(&instance.host)
+    )
 }
+
+const READ_SECRETS: &str = r#"set -o pipefail
+if [ -e /etc/rancher-gen/secrets.env ]; then read_secrets /etc/rancher-gen/secrets.env; fi
+[ -z "$SECRET_PROBLEMS" ] || { printf 'the secrets to mask cannot be read:\n%s' "$SECRET_PROBLEMS" >&2; exit 1; }"#;
 
 fn read(connection: &dyn Connection, instance: &Instance, script: String) -> Result<String, String> {
     let output = connection.run(&instance.host, &Script::new(script))?;

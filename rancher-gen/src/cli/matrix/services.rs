@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use crate::answers::matrix::{ByService, Certainty};
 use rancher_topology::Topology;
 use rancher_topology::document::ContainerFirewall;
+use rancher_topology::topology::Origin;
 
 use super::topology::wrap;
 
@@ -32,13 +33,18 @@ pub(super) fn table(topology: &Topology, connections: &[ByService]) -> String {
     if is_uncertain {
         text.push_str("(?) depends on addresses or routes that are unknown before deployment.\n");
     }
-    match topology.container_firewall {
-        Some(ContainerFirewall::Enforce) => {}
-        Some(_) => text.push_str(
+    match *topology.container_firewall {
+        ContainerFirewall::Enforce => {}
+        ContainerFirewall::Report => text.push_str(
             "`container-firewall: enforce` would block the undeclared connections of containers.\n",
         ),
-        None if topology.enforces_outbound_rules() => {}
-        None => text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n"),
+        _ if topology.enforces_outbound_rules() => {}
+        _ => text.push_str("No node filters outbound traffic, apart from that of internal bridges.\n"),
+    }
+    if let Origin::Assumed(reason) = topology.container_firewall.origin
+        && !topology.has_container_firewall()
+    {
+        let _ = writeln!(text, "`container-firewall` is off, because {reason}.");
     }
     text
 }

@@ -30,8 +30,6 @@ pub(super) struct Printed {
     folders: Vec<Folder>,
     /// A sentence for each part of the update whose effect is unknown.
     unchecked: Vec<String>,
-    /// A sentence for each default that comes or goes with another `edition`.
-    edition_changes: Vec<String>,
     /// Secrets that nodes did not need before.
     secrets: Vec<Secret>,
     /// The changes of containers and processes, with their own numbers. `interruptions` refers to these.
@@ -196,7 +194,6 @@ pub(super) fn printed(planned: &Planned<'_>) -> Printed {
             })
             .collect(),
         steps,
-        edition_changes: planned.edition_changes(),
         tasks: planned.deployment.tasks.clone(),
         notes: planned.deployment.notes.clone(),
         obstacles: planned.obstacles.clone(),

@@ -20,7 +20,7 @@ use crate::tree::{self, Tree};
 use rancher_topology::change::kubernetes;
 use rancher_topology::rollout::{Outline, Plan, Unchecked};
 use rancher_topology::scalar::Name;
-use rancher_topology::topology::{EditionDefault, NodeId};
+use rancher_topology::topology::NodeId;
 use rancher_topology::{Diagnostic, Severity, Topology};
 
 use super::apply::Apply;
@@ -175,20 +175,6 @@ impl Planned<'_> {
         nodes.iter().map(|node| self.new[*node].name.as_str()).collect()
     }
 
-    /// Returns a sentence for each default that comes or goes with another edition.
-    fn edition_changes(&self) -> Vec<String> {
-        let mut sentences = Vec::new();
-        for default in EditionDefault::ALL.iter().filter(|default| default.concerns(self.new)) {
-            let verb = match (self.old.has_default(*default), self.new.has_default(*default)) {
-                (false, true) => "begins",
-                (true, false) => "ends",
-                _ => continue,
-            };
-            sentences.push(format!("{} {verb}: {}", default.id(), default.effect()));
-        }
-        sentences
-    }
-
     fn is_empty(&self) -> bool {
         // A rule for a security group that Terraform does not own changes no file, and still needs work.
         self.plan.is_empty()
@@ -220,7 +206,7 @@ fn deployed(path: &Path, new: &Input, sources: SourceArgs) -> Result<Deployed, F
         let files = tree.iter().map(|(path, file)| (path.to_string(), Arc::clone(&file.contents)));
         return Ok(Deployed { topology, files: files.collect(), findings, unchecked });
     }
-    let Some(text) = tree::source(path)? else {
+    let Some(text) = super::earlier_render::source(path, new.environment())? else {
         let folder = path.display();
         return Err(Failure::said(
             Exit::Usage,

@@ -36,8 +36,6 @@ pub(super) fn human(planned: &Planned<'_>) -> String {
     let (commands, others) =
         (commands(planned, Tool::Deploy { is_complete: true }), commands(planned, Tool::Rendered));
     let mut text = errors(planned) + &headline(planned, &simulation, &commands);
-    let editions = format!("EDITION {} TO {}", *planned.old.edition, *planned.new.edition);
-    text += &paragraphs(&editions, planned.edition_changes().into_iter());
     let effects = planned.apply.effects();
     if !effects.is_empty() {
         let _ = write!(text, "\nTERRAFORM APPLY\n{effects}");

@@ -133,7 +133,14 @@ impl<'t> Cluster<'t> {
 
         // If only the certificates or the bucket have failed, the version is healthy, and stays.
         let has_failed = report.result == End::Failed && !report.lacks_certificates && !report.lacks_record;
-        if options.rollback_on_failure && has_failed && outcome.has_changed_nodes(&report.plan.tasks) {
+        let is_harmless = || {
+            matches!(request, Request::Deploy)
+                && report.can_roll_back
+                && outcome.is_harmless_to_undo(&version.topology, &report.plan.tasks)
+                && Earlier::before(version, &outcome).is_ok()
+        };
+        let goes_back = options.rollback_on_failure || !options.no_rollback && is_harmless();
+        if goes_back && has_failed && outcome.has_changed_nodes(&report.plan.tasks) {
             report.can_roll_back = false;
             if let Err(error) = self.undo(version, secrets, &outcome, options, &mut report) {
                 report.errors.push(format!("Nothing was rolled back: {error}"));

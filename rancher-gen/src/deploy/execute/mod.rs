@@ -74,6 +74,7 @@ impl Session<'_> {
             self.options,
         );
         survey.leaves_aws_balancers = self.balancers.aws.is_some();
+        survey.is_trial = self.kind == NodesKind::Trial;
         let locked_hosts = self.locked_hosts(&survey);
         let mut locked_hosts: Vec<&Host> = locked_hosts.iter().collect();
 

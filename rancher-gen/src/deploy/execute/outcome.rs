@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
+use rancher_topology::flow::{FlowEndpoint, FlowGraph};
+use rancher_topology::product::{data_without_volume, stored_data};
 use rancher_topology::topology::{NodeId, ServiceId};
 
 use super::Session;
@@ -11,7 +13,7 @@ use crate::deploy::history::History;
 use crate::deploy::plan::Schedule;
 use crate::deploy::report::{End, Report, State, Task};
 use crate::deploy::step::move_data::{DataMove, place};
-use crate::deploy::step::{Errors, Stage, StepEffect, StepResults};
+use crate::deploy::step::{Effect, Errors, ServiceChange, Stage, StepEffect, StepResults};
 use crate::deploy::stored_secrets;
 use crate::deploy::survey::{Survey, differences};
 
@@ -58,6 +60,39 @@ impl Outcome {
     pub(in crate::deploy) fn has_changed_nodes(&self, tasks: &[Task]) -> bool {
         let changes = self.schedule.steps_of(Stage::Change);
         started(tasks).any(|task| changes.iter().any(|(number, _)| *number == task.step))
+    }
+
+    /// True if the earlier version finds its data as it has left it. A job or a new image can have migrated that data.
+    pub(in crate::deploy) fn is_harmless_to_undo(&self, topology: &Topology, tasks: &[Task]) -> bool {
+        // These leave more behind than a version, or their reversal would remove a machine or a member.
+        let changes_more = self.survey.machines.iter().any(|machine| {
+            machine.leaves()
+                || machine.is_skipped
+                || !machine.state.installed
+                || !machine.pending.changed_secrets.is_empty()
+        });
+        if changes_more || topology.kubernetes.is_some() || self.survey.history.is_unfinished {
+            return false;
+        }
+        if self.schedule.steps().any(|(number, step)| {
+            let has_started = started(tasks).any(|task| task.step == number);
+            let lasts = |effect: &StepEffect<'_>| {
+                matches!(effect, StepEffect::RunsJob { .. } | StepEffect::MovesData(_))
+            };
+            has_started && step.effects().iter().any(lasts)
+        }) {
+            return false;
+        }
+
+        // A stand-in can start in an earlier step than the installation of its node, so each planned image counts.
+        let users_of_data = users_of_data(topology);
+        let mut changes = self.schedule.effects().filter_map(StepEffect::installation);
+        !changes.any(|change| {
+            change.services.iter().filter(|service| may_bring_new_code(service)).any(|service| {
+                let name = topology.service_name_of(Some(change.node), &service.name);
+                topology.service_named(name).is_some_and(|id| users_of_data.contains(&id))
+            })
+        })
     }
 
     /// Returns the nodes whose installation has started.
@@ -197,6 +232,31 @@ impl Session<'_> {
             plan,
         }
     }
+}
+
+/// A host process has no image that would tell its version.
+fn may_bring_new_code(service: &ServiceChange) -> bool {
+    let runs = !matches!(service.effect, Effect::Remove | Effect::RemoveJob | Effect::Reload);
+    runs && (service.new.is_none() || service.new != service.old || service.build.is_some())
+}
+
+/// Returns the services that store data, or connect to something that can store it for them.
+fn users_of_data(topology: &Topology) -> BTreeSet<ServiceId> {
+    let flows = FlowGraph::of(topology);
+    let stores = |id: ServiceId| {
+        !stored_data(topology, id).is_empty() || !data_without_volume(topology, id).is_empty()
+    };
+    let uses_data = |id: &ServiceId| {
+        let is_store = |server: FlowEndpoint| match server {
+            FlowEndpoint::Service(server) => stores(server),
+            _ => true,
+        };
+        // Only the container firewall proves that the declared connections are all of them.
+        let may_connect = !topology.confines(*id)
+            || flows.from(FlowEndpoint::Service(*id)).any(|flow| is_store(flow.server));
+        stores(*id) || may_connect
+    };
+    topology.service_ids().filter(uses_data).collect()
 }
 
 /// Explains the refusals of PostgreSQL in the log of a container that has failed.

@@ -1,6 +1,6 @@
 //! Versions of a cluster, and how the nodes record them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 
@@ -20,6 +20,9 @@ use crate::tree::{Tree, digest};
 
 /// The end of a Git commit whose files had further changes.
 pub(in crate::deploy) const DIRTY: &str = "-dirty";
+
+/// The format of a new [`Record`].
+const FORMAT: u8 = 1;
 
 /// A topology with its rendered files.
 pub struct Version {
@@ -42,6 +45,9 @@ pub(in crate::deploy) struct Record {
     /// In a history, the number of the deployment that installed it first.
     #[serde(default)]
     pub(in crate::deploy) number: u64,
+    /// 0 if its text relies on the defaults of rancher-gen 0.1. [`Record::migrate`] converts it.
+    #[serde(default)]
+    format: u8,
     /// In a history, the builds of its images.
     #[serde(default)]
     pub(in crate::deploy) builds: Vec<Build>,
@@ -134,6 +140,9 @@ impl Version {
         let mut topology = environment::load_earlier(&record.topology, chosen)
             .map_err(|errors| Error::Topology(source(), errors))?;
         topology.set_environment(chosen.and_then(|name| name.parse().ok()));
+        if record.format >= FORMAT {
+            topology.confirm_container_firewall();
+        }
         if let Some(days) = least_keep {
             topology.keep_backups_at_least(days);
         }
@@ -143,6 +152,7 @@ impl Version {
         }
         let mut version = Self::new(topology, record.topology.clone(), templates)?;
         version.record.number = record.number;
+        version.record.format = record.format;
         version.record.builds.clone_from(&record.builds);
         Ok(version)
     }
@@ -183,7 +193,26 @@ pub(in crate::deploy) fn is_too_large_to_keep(file: &ConfigFile) -> bool {
 
 impl Record {
     pub(in crate::deploy) fn of(topology: String) -> Self {
-        Self { topology, ..Self::default() }
+        Self { topology, format: FORMAT, ..Self::default() }
+    }
+
+    /// Converts a record to the present format. `known` has the results for other records, because most nodes store the same texts.
+    ///
+    /// A text that cannot be edited stays. A node refuses it, if that would change its container firewall.
+    pub(in crate::deploy) fn migrate(
+        &mut self,
+        chosen: Option<&str>,
+        known: &mut HashMap<String, Option<String>>,
+    ) {
+        if self.format >= FORMAT {
+            return;
+        }
+        let migrated =
+            known.entry(self.topology.clone()).or_insert_with_key(|text| environment::migrated(text, chosen));
+        if let Some(text) = migrated {
+            self.topology.clone_from(text);
+            self.format = FORMAT;
+        }
     }
 
     pub(in crate::deploy) fn is_same_version(&self, other: &Self) -> bool {
@@ -220,6 +249,7 @@ impl Record {
             digests: self.digests.clone(),
             texts: texts.collect(),
             number: self.number,
+            format: self.format,
             builds: self.builds.clone(),
         }
     }

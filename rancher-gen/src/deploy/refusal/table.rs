@@ -179,7 +179,7 @@ refusals! {
     },
     FirewallRemoval {
         id: "firewall-removal",
-        cause: "The new version has no firewall for a node that has one.",
+        cause: "The new version has no firewall for a node that has one. With this id, `uninstall` also removes the firewall.",
         acceptance: Acceptance::NodeOrForce("a node loses its firewall")
     },
     OtherAuthority {
@@ -366,6 +366,16 @@ refusals! {
         id: "old-secret",
         cause: "A secret would return to one of its last five values, so your secrets file may be out of date.",
         acceptance: Acceptance::Planner("a secret that was replaced is in use again")
+    },
+    NoBackup {
+        id: "no-backup",
+        cause: "A service has [data without a backup](../operation/backups.md#data-without-a-backup), and the file does not say that it needs none.",
+        acceptance: Acceptance::Nothing
+    },
+    NoAlerts {
+        id: "no-alerts",
+        cause: "Nobody would learn of a failed backup, because the file has neither [`alerts`](../operation/alerts.md) nor `alerts: none`.",
+        acceptance: Acceptance::Nothing
     },
 }
 

@@ -46,8 +46,11 @@ pub struct Options {
     pub mode: Option<String>,
     /// True to plan, and change nothing.
     pub dry_run: bool,
-    /// True to restore the earlier version if a step fails.
+    /// True to restore the earlier version after any failed step. By default, that happens only if an installation has failed,
+    /// and the new version cannot have changed any data.
     pub rollback_on_failure: bool,
+    /// True to leave the failed version in place, for example to look at it.
+    pub no_rollback: bool,
     /// A folder in the Git work tree whose commit the history names.
     pub repository: Option<PathBuf>,
     /// The folder of the topology file, in which the paths of `build` start. Default: the current folder.

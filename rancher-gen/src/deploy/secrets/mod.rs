@@ -4,6 +4,8 @@
 
 mod encrypted;
 
+pub(super) mod mask;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -96,6 +98,9 @@ impl Secrets {
 
     /// Fails if a build could copy an unencrypted file into its image. The contexts start in `folder`.
     pub(crate) fn check_builds(&self, topology: &Topology, folder: &Path) -> Result<(), Error> {
+        if topology.services.iter().all(|service| service.build().is_none()) {
+            return Ok(());
+        }
         // Only the first deployment needs `--secrets`, and the file stays in the project afterwards.
         let usual_file = folder.join("secrets.env").canonicalize().ok().filter(|path| {
             path.is_file() && std::fs::read(path).is_ok_and(|bytes| !encrypted::is_encrypted(&bytes))

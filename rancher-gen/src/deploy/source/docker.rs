@@ -70,8 +70,9 @@ impl Image {
         add_caches(&mut command, input, purpose);
         // An attestation has a time, and turns the image into a list of manifests.
         command.env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1").arg("--file").arg(dockerfile).arg(context);
-        run(command, &|line| show(&input.masked(line))).map_err(|reason| {
-            format!("{}\nCorrect the cause, and run the same command again", input.masked(&reason))
+        let mask = input.mask();
+        run(command, &|line| show(&mask.apply(line))).map_err(|reason| {
+            format!("{}\nCorrect the cause, and run the same command again", mask.apply(&reason))
         })?;
         let format =
             [r#"{{index . "Id"}}|{{range .RootFS.Layers}}{{.}} {{end}}|"#, &contents_format()].concat();

@@ -11,9 +11,7 @@ use super::commit;
 use crate::answers::failure::words::listed;
 use crate::deploy::build_context;
 use crate::deploy::secrets::Secrets;
-
-/// A shorter line of a secret, such as a bracket of JSON, tells nothing about it.
-const SHORTEST_MASKED_LINE: usize = 4;
+use crate::deploy::secrets::mask::Mask;
 
 pub(super) struct Input<'a> {
     pub(super) spec: &'a Build,
@@ -68,19 +66,8 @@ impl<'a> Input<'a> {
         ))
     }
 
-    /// Hides the secrets in a line of Docker's output, because a Dockerfile can print them.
-    pub(super) fn masked(&self, line: &str) -> String {
-        let mut parts = Vec::new();
-        for value in self.spec.secrets.values().filter_map(|secret| self.secrets.value(secret)) {
-            parts.push(value.trim());
-            parts.extend(value.lines().map(str::trim).filter(|part| part.len() >= SHORTEST_MASKED_LINE));
-        }
-        // One secret can be a part of another.
-        parts.sort_unstable_by_key(|part| std::cmp::Reverse(part.len()));
-        let mut line = line.to_owned();
-        for part in parts.into_iter().filter(|part| !part.is_empty()) {
-            line = line.replace(part, "***");
-        }
-        line
+    /// Returns the mask for Docker's output, because a Dockerfile can print its secrets.
+    pub(super) fn mask(&self) -> Mask {
+        Mask::of(self.spec.secrets.values().filter_map(|secret| self.secrets.value(secret)))
     }
 }

@@ -1,4 +1,4 @@
-//! Lets sshd accept only keys. A node on which no new login proves that change keeps its passwords: its task fails, and the deployment goes on.
+//! Lets sshd accept only keys. A node on which no new login proves that change keeps its passwords, and the deployment stops.
 
 use rancher_topology::Topology;
 use rancher_topology::topology::NodeId;
@@ -49,15 +49,13 @@ fn restrict(context: &StepContext<'_>, number: usize, host: &Host) -> Result<(),
         context.ask(host, &ConfirmLogins)
     });
     let Err(reasons) = outcome else { return Ok(()) };
-    let reasons = reasons.join("\n");
     // The first connection is still open.
-    if context.ask(host, &RevertLogins).is_err() {
-        return Err(vec![format!(
-            "{reasons}\nIf sshd is the cause, its earlier settings return within two minutes"
-        )]);
-    }
-    context
-        .progress
-        .note(format!("{name} still accepts passwords, because the change was not proven:\n{reasons}"));
-    Ok(())
+    let remedy = match context.ask(host, &RevertLogins) {
+        Ok(_) => format!(
+            "{name} still accepts passwords, because no new login has proven that your key is enough.\n\
+             To keep passwords on purpose, make `PasswordAuthentication yes` the first line of /etc/ssh/sshd_config"
+        ),
+        Err(_) => "If sshd is the cause, its earlier settings return within two minutes".to_owned(),
+    };
+    Err(vec![format!("{}\n{remedy}", reasons.join("\n"))])
 }

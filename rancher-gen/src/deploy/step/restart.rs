@@ -10,12 +10,10 @@ use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::deploy::survey::Survey;
 use crate::remote::locked;
-use crate::remote::protocol::installation::RestartOutdated;
+use crate::remote::protocol::installation::{RestartOutdated, RestoreFiles};
 use crate::remote::protocol::maintenance::RestartServices;
 
 const ACTION: &str = "restart";
-
-const NEW_FILES_REMAIN: &str = "the nodes have the new files: a container that has not restarted yet would read them after a crash or a reboot";
 
 pub(in crate::deploy) struct Restart {
     node: NodeId,
@@ -59,18 +57,6 @@ impl Step for Restart {
     }
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
-        let mut result = self.take_turn(context, number);
-        if let Err(errors) = &mut result
-            && self.cause == RestartCause::NewFiles
-        {
-            errors.push(NEW_FILES_REMAIN.to_owned());
-        }
-        result
-    }
-}
-
-impl Restart {
-    fn take_turn(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         peers::check(context, self.node, &self.services)?;
         self.stand_ins.run(context, number)?;
         self.drain.run(context, number)?;
@@ -80,6 +66,29 @@ impl Restart {
         })
     }
 
+    /// A container that has not restarted yet would read the new files after a crash or a reboot.
+    fn give_up(&self, context: &StepContext<'_>) -> Vec<String> {
+        // The files that a rollback replaces have failed before.
+        if self.cause != RestartCause::NewFiles || context.request.is_rollback() {
+            return Vec::new();
+        }
+        let host = context.host(self.node);
+        let restarted = self.services.iter().filter(|service| service.effect == Effect::Restart);
+        let request = RestoreFiles { containers: restarted.map(|service| service.name.clone()).collect() };
+        match context.ask(host, &request) {
+            Ok(restored) if restored.changed => {
+                vec![format!("{} has its earlier configuration files again", host.name)]
+            }
+            Ok(_) => Vec::new(),
+            Err(_) => vec![format!(
+                "{} may have the new configuration files, which its containers would read after a crash or a reboot",
+                host.name
+            )],
+        }
+    }
+}
+
+impl Restart {
     fn restart(&self, context: &StepContext<'_>) -> Result<(), Errors> {
         let host = context.host(self.node);
         match self.cause {

@@ -1,5 +1,6 @@
 //! A machine and its answer.
 
+use std::collections::HashMap;
 use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
@@ -134,6 +135,16 @@ impl Machine {
     /// True if the deployment holds the lock of this machine, or may hold it.
     pub(in crate::deploy) fn takes_part(&self) -> bool {
         !self.is_skipped && !matches!(self.problem, Some(Problem::Unreachable(_)))
+    }
+}
+
+/// Converts the versions that the machines have recorded to the present format.
+pub(super) fn migrate_records(machines: &mut [Machine]) {
+    let mut known = HashMap::new();
+    for Machine { host, record, history, .. } in machines {
+        for record in record.iter_mut().chain(&mut history.versions).chain(&mut history.others) {
+            record.migrate(host.environment.as_deref(), &mut known);
+        }
     }
 }
 

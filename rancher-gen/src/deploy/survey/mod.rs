@@ -90,6 +90,9 @@ pub(super) struct Survey {
     pub(super) spans: BTreeMap<String, Vec<ArchiveSpan>>,
     /// True if a node leaves the load balancers of AWS while its services stop.
     pub(super) leaves_aws_balancers: bool,
+    /// True for the nodes of a trial, whose data nobody needs.
+    #[serde(default)]
+    pub(super) is_trial: bool,
     /// True if the user's checkout lacks the commit of the last deployment.
     pub(super) is_behind: bool,
     /// True if no node was asked.
@@ -267,6 +270,7 @@ pub(super) fn identify(topology: &Topology, answers: Vec<Answer>) -> (Vec<Machin
     for (node, (host, answer)) in topology.node_ids().zip(answers) {
         machines.push(Machine::new(host, Some(node), answer.map(Into::into)));
     }
+    machine::migrate_records(&mut machines);
     identity::compare_with_file(topology, None, &mut machines);
     identity::compare_ids(&mut machines, None);
     let obstacles = identity::other_clusters(&machines, &Options::default());

@@ -92,7 +92,9 @@ impl Surveyor<'_> {
     fn ask_nodes(&self) -> Vec<Machine> {
         let topology = &self.version.topology;
         let ids: Vec<NodeId> = topology.node_ids().collect();
-        on_all(&ids, |node| self.ask(Host::of(topology, *node), Some(*node)))
+        let mut machines = on_all(&ids, |node| self.ask(Host::of(topology, *node), Some(*node)));
+        super::machine::migrate_records(&mut machines);
+        machines
     }
 
     /// Returns `Survey::left_cluster`, and marks the copies in that case. It takes no lock on a former node, which can be
@@ -130,6 +132,7 @@ impl Surveyor<'_> {
     ) -> Vec<Machine> {
         let hosts = recorded::former_hosts(&self.version.topology, machines);
         let mut former_machines = on_all(&hosts, ask);
+        super::machine::migrate_records(&mut former_machines);
         let addresses = identity::present_and_former_addresses(machines);
         for machine in &mut former_machines {
             // Another cluster can have the address by now.

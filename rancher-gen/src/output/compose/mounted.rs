@@ -10,7 +10,7 @@ use crate::tree::Mode;
 /// Renders two lists with tabs between their columns:
 ///
 /// - `mounted`, the files that the operator provides: a path on the node, and a container.
-/// - `folders`, the folders that the installer creates: an owner, a path on the node, and a container.
+/// - `folders`, the folders that the installer creates: an owner, a path on the node, and a container or a process.
 pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
     let (mut files, mut folders) = (String::new(), Vec::new());
     for stack in super::stacks_with_jobs(topology, node).iter().filter(|stack| stack.startable) {
@@ -26,6 +26,15 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
                     .push((path, format!("{}\t{path}\t{}\n", **owner, topology.container_name(*instance))));
             }
         }
+    }
+    // The package of a service with `unit` creates its own folders.
+    for instance in topology.instances_on(node) {
+        let service = &topology[topology[*instance].service];
+        let Some(process) = service.process().filter(|_| !service.command.is_empty()) else { continue };
+        let owner = service.user.as_deref().filter(|user| !matches!(*user, "root" | "0")).unwrap_or("0:0");
+        folders.extend(
+            process.data.iter().map(|path| (path.as_str(), format!("{owner}\t{path}\t{}\n", service.name))),
+        );
     }
     // A folder is no longer empty once another one has been created in it.
     folders.sort_by_key(|(path, _)| path.trim_end_matches('/').matches('/').count());

@@ -149,7 +149,7 @@ pub(super) fn backend(
         // Services under one domain need different cookies.
         cookie: if group.is_sticky { Some(format!("replica-{port}")) } else { None },
         compresses: group.compresses,
-        takes_streams: group.is_http2,
+        takes_streams: group.is_http2 || group.streams_requests,
         error_page: group.error_page.as_ref().map(Page::path),
         targets: group.targets.iter().map(target).collect(),
     })

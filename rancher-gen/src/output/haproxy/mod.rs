@@ -14,7 +14,7 @@ use std::net::Ipv4Addr;
 
 use rancher_topology::Topology;
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{ConfigFile, EditionDefault, Haproxy, ListenerRule, NodeId, RuleSettings};
+use rancher_topology::topology::{ConfigFile, Haproxy, ListenerRule, NodeId, RuleSettings};
 use serde::Serialize;
 
 use self::listeners::Proxy;
@@ -29,13 +29,11 @@ struct Node {
     priority: usize,
     peers: Vec<Raw>,
     routers: Vec<Router>,
-    interface_script: Option<&'static str>,
+    interface_script: &'static str,
     proxies: Vec<Proxy>,
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
-    limits_ciphers: bool,
-    limits_body_time: bool,
-    chroot: Option<&'static str>,
+    has_tls: bool,
     kubernetes: Option<Server>,
 }
 
@@ -147,17 +145,11 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         address: Raw::number(topology[node].address),
         priority: 200 - nodes.iter().take_while(|peer| **peer != node).count().min(199),
         peers: peers.map(|peer| Raw::number(topology[*peer].address)).collect(),
-        limits_ciphers: topology.uses_default(EditionDefault::IntermediateCiphers),
-        limits_body_time: topology.has_default(EditionDefault::BodyTimeLimit),
-        // Each distribution's package creates this folder.
-        chroot: topology.has_default(EditionDefault::ProxyChroot).then_some("/var/lib/haproxy"),
+        has_tls: (topology.haproxies().flat_map(|(id, _)| &topology[id].listeners))
+            .any(|listener| listener.listen.protocol.needs_certificate()),
         header_room: header_room(topology, node),
         routers,
-        interface_script: if topology.has_default(EditionDefault::UnitScripts) {
-            Some(Haproxy::KEEPALIVED_INTERFACE_SCRIPT)
-        } else {
-            None
-        },
+        interface_script: Haproxy::KEEPALIVED_INTERFACE_SCRIPT,
         proxies,
         kubernetes: topology.kubernetes_on(node).filter(|_| is_direct).map(|cluster| Server {
             program: Raw::word(cluster.distribution.as_str()),

@@ -9,9 +9,7 @@ use indexmap::IndexMap;
 use itertools::Itertools as _;
 use rancher_topology::document::{Cni, IngressController};
 use rancher_topology::scalar::Distribution;
-use rancher_topology::topology::{
-    EditionDefault, InstanceId, Kubernetes, NodeId, Process, Topology, Wireguard,
-};
+use rancher_topology::topology::{InstanceId, Kubernetes, NodeId, Process, Topology, Wireguard};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -159,11 +157,7 @@ fn view<'t>(
         peers: peers.join(" "),
         fixed,
         cis: cluster.cis,
-        stop_script: if program == "rke2" && topology.has_default(EditionDefault::UnitScripts) {
-            Some(STOP_SCRIPT)
-        } else {
-            None
-        },
+        stop_script: (program == "rke2").then_some(STOP_SCRIPT),
         air_gap: cluster.air_gap.as_ref().map(|own| own.folder.as_str()),
         registry: cluster.air_gap.as_ref().and_then(|own| own.registry.as_deref()),
         checksums: cluster.checksums.iter().map(|(name, sum)| format!("{sum} {name}")).collect(),

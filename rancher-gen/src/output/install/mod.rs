@@ -21,11 +21,12 @@ mod volumes;
 use std::collections::BTreeSet;
 
 use itertools::Itertools as _;
+use rancher_topology::document::{ContainerFirewall, Deploy};
 use rancher_topology::policy::needs_direct_routing;
 use rancher_topology::product::stored_data;
 use rancher_topology::rollout::{ActiveCheck, active_check, caching_clients};
 use rancher_topology::scalar::{DnsName, Name};
-use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Process, StartedBy, Topology};
+use rancher_topology::topology::{InstanceId, NodeId, Process, StartedBy, Topology};
 use serde::Serialize;
 
 use super::{Context, Output, RenderError, Rendering, compose, jobs, systemd};
@@ -52,7 +53,9 @@ struct Conf {
     kernel_modules: Option<&'static str>,
     selinux_booleans: Option<&'static str>,
     allows_only_keys: bool,
-    synchronises_clock: bool,
+    /// The mode of the container firewall, and whether the file leaves it to the default.
+    container_firewall: ContainerFirewall,
+    assumes_container_firewall: bool,
     modes: String,
     processes: String,
     has_engine: bool,
@@ -194,8 +197,9 @@ impl Output for Install {
                 .haproxies()
                 .any(|(_, own)| !own.is_direct && own.nodes.contains(&node))
                 .then_some("haproxy_connect_any"),
-            allows_only_keys: topology.uses_default(EditionDefault::SshKeysOnly),
-            synchronises_clock: topology.has_default(EditionDefault::Clock),
+            allows_only_keys: *topology.deploy == Deploy::Ssh,
+            container_firewall: *topology.container_firewall,
+            assumes_container_firewall: topology.container_firewall.is_assumed(),
             modes: systemd::modes(topology, node).join(" "),
             processes: process::in_order(topology, node).join(" "),
             has_engine: engine.is_docker(),

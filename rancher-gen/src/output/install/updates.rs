@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use rancher_topology::document::Quorum;
 use rancher_topology::product::stored_data;
-use rancher_topology::topology::{EditionDefault, NodeId, Topology};
+use rancher_topology::topology::{NodeId, Topology};
 
 use crate::output::{RenderError, Rendering};
 use crate::tree::Mode;
@@ -25,7 +25,7 @@ const SERVERS_WITH_STATE: &str = "cassandra clickhouse consul couchdb elasticsea
 
 /// Returns whether a node installs updates by itself.
 pub(crate) fn are_automatic(topology: &Topology, node: NodeId) -> bool {
-    topology.has_default(EditionDefault::AutomaticUpdates) && topology.pool_of(node).has_apt()
+    topology.pool_of(node).has_apt()
 }
 
 pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {

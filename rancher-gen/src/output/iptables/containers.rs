@@ -81,7 +81,7 @@ impl Chains {
         }
         let classes = cx.once(|| Ok(AddressClasses::of(topology)))?;
         Ok(Some(Self {
-            enforces: topology.container_firewall == Some(ContainerFirewall::Enforce),
+            enforces: *topology.container_firewall == ContainerFirewall::Enforce,
             interfaces: checked(&format!("{}+", OwnNetwork::INTERFACE_PREFIX))?,
             services,
             inside: classes.inside.iter().copied().map(Raw::number).collect(),
@@ -126,7 +126,7 @@ fn service_rules(
     }
 
     // A server can still send when the kernel has forgotten a connection. The record would take the client's port for a destination.
-    let late_target = if topology.container_firewall == Some(ContainerFirewall::Enforce) {
+    let late_target = if *topology.container_firewall == ContainerFirewall::Enforce {
         "-g RANCHER-GEN-DENY"
     } else {
         "-j RETURN"

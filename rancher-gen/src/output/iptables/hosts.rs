@@ -91,7 +91,7 @@ fn address_of(topology: &Topology, instance: InstanceId) -> Option<String> {
     }
     let first =
         OwnNetwork::dynamic_range_of(topology.own_network(topology[instance].service)?.subnet).network();
-    if topology.container_firewall == Some(ContainerFirewall::Enforce) {
+    if *topology.container_firewall == ContainerFirewall::Enforce {
         return Some(first.to_string());
     }
     Some(format!("{}@{first}", topology.container_name(instance)))

@@ -61,7 +61,7 @@ struct Conf {
     forwards_ipv6: bool,
     /// The range of the services' own networks, if the node has one.
     service_network: Option<String>,
-    container_firewall: Option<ContainerFirewall>,
+    container_firewall: ContainerFirewall,
 }
 
 fn ssh_rules<'h>(pool: &Pool, host: &'h HostPolicy) -> impl Iterator<Item = &'h HostRule> {
@@ -128,7 +128,7 @@ impl Output for Iptables {
             sets: names(sets::named(host).into_keys().collect()),
             forwards_ipv6: compose::bridges(topology, topology.instances_on(node)).into_iter().any(has_ipv6),
             service_network: container_chains.as_ref().map(|_| topology.network.service_network.to_string()),
-            container_firewall: topology.container_firewall,
+            container_firewall: *topology.container_firewall,
         };
         out.template(cx, &format!("{folder}/firewall.conf"), "iptables/firewall.conf.j2", &conf)?;
         out.file(&format!("{folder}/firewall.sh"), loader(cx)?, Mode::Executable)?;

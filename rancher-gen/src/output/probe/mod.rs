@@ -104,7 +104,7 @@ fn script_of(
     probes: &Probes,
     nodes: &[NodeId],
 ) -> Script {
-    let reach = topology.container_firewall.map(|_| Reach::of(topology, flows, policy));
+    let reach = topology.has_container_firewall().then(|| Reach::of(topology, flows, policy));
     let from_containers = |node: NodeId| {
         let attempts = reach.iter().flat_map(|reach| container_attempts(topology, flows, reach, node));
         attempts.map(|attempt| container_row(topology, &attempt)).collect()
@@ -118,7 +118,7 @@ fn script_of(
     Script {
         has_engine: nodes.iter().any(|node| topology.pool_of(*node).has_docker()),
         has_second_ports: topology.services.iter().any(|service| service.second_port.is_some()),
-        most_of_service: topology.container_firewall.map(|_| 2 * MOST_OF_EACH_KIND),
+        most_of_service: topology.has_container_firewall().then_some(2 * MOST_OF_EACH_KIND),
         most_declared: MOST_DECLARED,
         most_blocked: MOST_BLOCKED,
         nodes: nodes.iter().map(node).collect(),

@@ -1,6 +1,6 @@
 //! The limits of a host process as directives of its unit.
 
-use rancher_topology::topology::{EditionDefault, NodeId, Service, Topology};
+use rancher_topology::topology::{NodeId, Service, Topology};
 
 /// Returns a line `DIRECTIVE=VALUE` for each limit. Sources: systemd.exec(5), systemd.kill(5),
 /// systemd.resource-control(5), and systemd's NEWS for the versions.
@@ -25,7 +25,7 @@ pub(crate) fn limits(service: &Service, version: u16) -> Vec<String> {
 
 /// Returns the directive that lets a host process bind its low port, if it needs one.
 pub(crate) fn capabilities(topology: &Topology, service: &Service, node: NodeId) -> Option<String> {
-    if topology.has_default(EditionDefault::LowPorts) && topology.pool_of(node).has_ambient_capabilities() {
+    if topology.pool_of(node).has_ambient_capabilities() {
         topology.low_port_without_root(service)?;
         return Some("AmbientCapabilities=CAP_NET_BIND_SERVICE".to_owned());
     }

@@ -20,7 +20,7 @@ mod sandbox;
 pub(super) use limits::{capabilities, limits};
 pub(super) use sandbox::sandbox;
 
-use rancher_topology::topology::{EditionDefault, NodeId, StartedBy, Topology};
+use rancher_topology::topology::{NodeId, StartedBy, Topology};
 use serde::Serialize;
 
 use super::compose::{self, Dialect, Stack};
@@ -134,7 +134,7 @@ impl Output for Systemd {
         process::render(cx, node, &all, version, out)?;
         job::render(cx, node, version, out)?;
         sandbox::render_drop_ins(topology, node, out)?;
-        if topology.has_default(EditionDefault::OpenFiles) && topology.pool_of(node).has_containerd_unit() {
+        if topology.pool_of(node).has_containerd_unit() {
             out.file(
                 &format!("{folder}/containerd.service.d/rancher-gen.conf"),
                 cx.shared("systemd/containerd.conf.j2")?,

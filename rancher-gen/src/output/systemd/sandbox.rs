@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use rancher_topology::product::stored_data;
-use rancher_topology::topology::{EditionDefault, InstanceId, NodeId, Sandbox, Topology};
+use rancher_topology::topology::{InstanceId, NodeId, Sandbox, Topology};
 
 use crate::output::{RenderError, Rendering};
 use crate::quote::systemd_path;
@@ -85,7 +85,7 @@ pub(super) fn render_drop_ins(
     node: NodeId,
     out: &mut Rendering,
 ) -> Result<(), RenderError> {
-    if !topology.has_default(EditionDefault::Sandboxes) || !topology.pool_of(node).supports_sandboxes() {
+    if !topology.pool_of(node).supports_sandboxes() {
         return Ok(());
     }
     let mut units = vec![("rancher-gen-guard@node", &MANAGEMENT[..])];

@@ -11,7 +11,7 @@ use ipnet::Ipv4Net;
 use rancher_topology::document::Deploy;
 use rancher_topology::policy::reaches_systems_manager;
 use rancher_topology::scalar::Name;
-use rancher_topology::topology::{EditionDefault, partition};
+use rancher_topology::topology::partition;
 use rancher_topology::{Topology, rollout};
 use serde::Serialize;
 
@@ -27,7 +27,6 @@ use crate::tree::Mode;
 struct Setup<'t> {
     topology: &'t str,
     bucket_prefix: String,
-    aborts_uploads: bool,
     kms_key: Option<String>,
     environment: Option<&'t str>,
     region: &'t str,
@@ -155,7 +154,6 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
     let mut view = Setup {
         topology: topology.name.as_str(),
         bucket_prefix: bucket_prefix(&topology.name, topology.environment.as_deref()),
-        aborts_uploads: topology.has_default(EditionDefault::AbortUploads),
         kms_key: super::kms_key(topology),
         environment: topology.environment.as_deref(),
         region,

@@ -209,7 +209,44 @@ impl NodeRequest for RestartOutdated {
     }
 }
 
-/// Removes the services, the files and the firewall. The data stays.
+/// Gives containers the configuration files of the last healthy version again, unless they have proven the new ones.
+#[derive(Debug)]
+pub(crate) struct RestoreFiles {
+    pub(crate) containers: Vec<String>,
+}
+
+/// The answer to [`RestoreFiles`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RestoredFiles {
+    pub(crate) changed: bool,
+}
+
+impl NodeRequest for RestoreFiles {
+    type Reply = RestoredFiles;
+
+    fn invocation(&self) -> Invocation<'_> {
+        Invocation::locked(&["--restore-files", &self.containers.join(",")])
+    }
+}
+
+/// Erases the secrets of a machine that is uninstalled.
+#[derive(Debug)]
+pub(crate) struct EraseSecrets {
+    /// The passwords of backups that other nodes have. The machine keeps any other one.
+    pub(crate) spare_passwords: Vec<String>,
+}
+
+impl NodeRequest for EraseSecrets {
+    type Reply = Done;
+
+    fn invocation(&self) -> Invocation<'_> {
+        // The comma keeps the operand from being empty.
+        Invocation::locked(&["--erase-secrets", &(self.spare_passwords.join(",") + ",")])
+    }
+}
+
+/// Removes the services and their files. The data stays, and so does the firewall, unless `firewall-removal` is accepted.
 #[derive(Debug)]
 pub(crate) struct Uninstall;
 

@@ -35,7 +35,7 @@ impl Comparison<'_> {
                     old_rule.priority,
                     successor.priority
                 ),
-                remedy: Some(remedy(&old_rule, before, after)),
+                remedy: Some(remedy(&old_rule)),
             };
             self.add_explained(listener, Effect::Interrupted, cause, Some(explanation));
         }
@@ -65,14 +65,10 @@ fn describe(rule: &AwsRule<'_>) -> String {
     format!("priority {} for {}", rule.priority, rule.condition())
 }
 
-fn remedy(moved: &AwsRule<'_>, before: &Listener, after: &Listener) -> &'static str {
-    if before.has_fixed_priorities != after.has_fixed_priorities {
-        "`edition` changes the priorities once. The apply deletes these rules and creates them again, so choose a quiet time"
-    } else if moved.has_fixed_priority() {
+const fn remedy(moved: &AwsRule<'_>) -> &'static str {
+    if moved.has_fixed_priority() {
         "two domains happen to get the same priority, and the first in the file keeps it. Write a new service below the \
          others, or apply at a quiet time"
-    } else if moved.is_of_site {
-        "apply at a quiet time. With `edition: 2027`, the rules move one last time, and a site then keeps its priority"
     } else {
         "apply at a quiet time. A new rule at the end of `rules` leaves the other rules alone"
     }

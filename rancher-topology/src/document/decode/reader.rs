@@ -10,6 +10,7 @@ use super::Cut;
 use super::mistake::{Mistake, Mistaken, list, needed_keys, stands_for};
 use crate::document::merge::MERGE;
 use crate::document::one_or_many::ONE_OR_MANY;
+use crate::document::or_none::{NONE, OR_NONE};
 use crate::document::overrides::OVERRIDES;
 use crate::document::source::{Kind, NodeId, Tree};
 use crate::document::spanned::SPANNED;
@@ -230,6 +231,8 @@ impl<'t> Deserializer<'t> for Reader<'t> {
     ) -> Result<V::Value, Mistake> {
         match (name, self.kind()) {
             (SPANNED, _) => visitor.visit_seq(Place { reader: self, step: 0 }),
+            (OR_NONE, Kind::Scalar { text, .. }) if text == NONE => visitor.visit_str(NONE),
+            (OR_NONE, _) => visitor.visit_some(self),
             (OVERRIDES, _) => visitor.visit_unit(),
             (ONE_OR_MANY, _) => return self.deserialize_seq(visitor),
             _ => visitor.visit_newtype_struct(self),

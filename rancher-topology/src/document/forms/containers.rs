@@ -12,7 +12,7 @@ const HEALTH: &[&str] = &["health", "healthcheck"];
 impl Forms<'_> {
     /// A backup can be written as its schedule.
     pub(super) fn backup(&mut self, value: NodeId) -> Option<Kind> {
-        self.text(value)?;
+        self.text(value).filter(|text| *text != crate::document::or_none::NONE)?;
         Some(Kind::Mapping(vec![(self.part(value, None, "schedule"), value)]))
     }
 

@@ -39,7 +39,7 @@ pub(super) const LINT: Lint = Lint {
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for backup in cx.topology.all_backups() {
         let Some((_, written)) = cx.document.services.get_index(backup.service.position()) else { continue };
-        for pattern in written.backup.iter().flat_map(|backup| &backup.exclude) {
+        for pattern in written.wanted_backup().into_iter().flat_map(|backup| &backup.exclude) {
             let (text, span) = (pattern.as_str(), pattern.span);
             if let Some(finding) = wrong_syntax(text, span)
                 .or_else(|| wrong_root(&cx.topology[backup.service], backup, text, span))

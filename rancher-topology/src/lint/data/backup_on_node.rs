@@ -30,7 +30,7 @@ pub(super) const LINT: Lint = Lint {
 };
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    if let Some(to) = cx.document.backups.as_ref().map(|own| &own.to).filter(|to| to.is_folder()) {
+    if let Some(to) = cx.document.backup_storage().map(|own| &own.to).filter(|to| to.is_folder()) {
         findings.push(LINT.finding("these backups do not survive the loss of their machine", to.span).help(
             "name a bucket or an SFTP server. For a network file system, or to take the risk, write `allow: {backup-on-node: REASON}` at the top level",
         ));

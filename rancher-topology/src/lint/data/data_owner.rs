@@ -5,7 +5,7 @@ use crate::diagnostic::Severity;
 use crate::fix::word;
 use crate::lint::{Context, Findings, Found, Lint, edit};
 use crate::product::{Kept, Needs, data_folders};
-use crate::scalar::FileOwner;
+use crate::scalar::{FileOwner, Mount};
 use crate::topology::{ServiceId, StartedBy};
 
 pub(super) const LINT: Lint = Lint {
@@ -38,7 +38,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let volume = data_folders(cx.topology, id).into_iter().find_map(|folder| {
             let Kept::Volume(position, _) = folder.kept else { return None };
             let volume = written.volumes.get(position)?;
-            let on_node = volume.split(':').next()?;
+            let on_node = Mount::of(volume)?.source;
             service.writable_folders().any(|own| own == on_node).then_some((volume.span, on_node))
         });
         let Some((place, on_node)) = volume else { continue };

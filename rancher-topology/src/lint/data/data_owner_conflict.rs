@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
+use crate::scalar::Mount;
 
 pub(super) const LINT: Lint = Lint {
     id: "data-owner-conflict",
@@ -33,7 +34,11 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let Some(owner) = &service.options.volume_owner else { continue };
         for on_node in service.writable_folders() {
             let mut volumes = written.volumes.iter();
-            let Some(volume) = volumes.find(|own| own.split(':').next() == Some(on_node)) else { continue };
+            let Some(volume) =
+                volumes.find(|entry| Mount::of(entry).is_some_and(|mount| mount.source == on_node))
+            else {
+                continue;
+            };
             let folder = on_node.trim_end_matches('/');
             for node in &service.placement {
                 let (name, user, span) =

@@ -3,6 +3,7 @@
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::named_or_recognised;
+use crate::scalar::Mount;
 use crate::topology::{Service, ServiceId, Topology, TrafficTarget, writable_volumes};
 
 /// The folders into which frameworks build their files.
@@ -116,7 +117,8 @@ fn reader_of_first_files<'t>(topology: &'t Topology, id: ServiceId, volume: &str
 
 /// With `nocopy`, Docker never fills the volume, so the service has to.
 fn fills(service: &Service, volume: &str) -> bool {
-    let mut mounts = service.volumes.iter().filter(|mount| mount.split(':').next() == Some(volume));
+    let mut mounts =
+        service.volumes.iter().filter(|entry| Mount::of(entry).is_some_and(|mount| mount.source == volume));
     mounts.any(|mount| mount.contains("nocopy"))
         || service
             .arguments()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::diagnostic::{Severity, Span};
+use crate::diagnostic::{Edit, Severity, Span};
 use crate::document::{AwsLog, LoadBalancer, Provider, WrittenKey};
 use crate::flow::{FlowEndpoint, Route};
 use crate::lint::{Context, Findings, Found, Lint};
@@ -175,6 +175,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         findings.push(finding.why(row.why).help("remove the key"));
     }
 
+    retired_keys(cx, findings);
     logs_without_source(cx, findings);
 
     for block in cx.document.chosen.iter().flat_map(|environment| &environment.unused_blocks) {
@@ -182,6 +183,24 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             LINT.finding("this override has no effect", *block)
                 .why("no alias refers to the value that it overrides")
                 .help("use the names of an `x-` block at the top of the file, or remove it"),
+        );
+    }
+}
+
+/// Reports the keys that stored files can have, and that select nothing.
+fn retired_keys(cx: &Context<'_>, findings: &mut Findings) {
+    for key in cx.document.written_keys.iter() {
+        let [value] = &key.texts[..] else { continue };
+        let why = if (key.is("edition") || key.is("environments * edition")) && value.value == "2026" {
+            "all files have the same defaults"
+        } else if key.is("products * ulimits keeps-soft-limit") {
+            "every container can open a million files"
+        } else {
+            continue;
+        };
+        let finding = LINT.finding(format!("`{}: {}` has no effect", key.name(), value.value), key.span);
+        findings.push(
+            finding.why(why).help("remove the key").fix(vec![Edit::Remove { span: key.span.to(value.span) }]),
         );
     }
 }

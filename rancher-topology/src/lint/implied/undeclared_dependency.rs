@@ -69,13 +69,14 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 edits.push(Edit::set(None, ["services", server, "listen"], port.range.to_string()));
             }
         }
-        let mut finding =
-            LINT.finding(format!("`{name}` uses `{}`, but does not declare that", names.join("`, `")), span);
-        let mut why = "the map, `simulate` and the alerts know only the declared connections";
-        if topology.confines(client) {
-            finding.severity = Severity::Warning;
-            why = "`container-firewall` blocks this connection";
-        }
+        let finding = LINT
+            .finding(format!("`{name}` uses `{}`, but does not declare that", names.join("`, `")), span)
+            .warning_if(topology.confines(client));
+        let why = if topology.confines(client) {
+            "`container-firewall` blocks this connection"
+        } else {
+            "the map, `simulate` and the alerts know only the declared connections"
+        };
         findings.push(
             finding
                 .why(why)

@@ -5,7 +5,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 
 pub(super) const LINT: Lint = Lint {
     id: "kubernetes-snapshots",
-    severity: Severity::Note,
+    severity: Severity::Error,
     summary: "The snapshots of etcd exist only on the servers.",
     reason: "Each server keeps its snapshots on its own disk. If all servers are lost, nothing is left to restore.",
     source: "docs.rke2.io, \"Backup and Restore\".",

@@ -25,6 +25,7 @@ mod kubernetes_charts_tainted;
 mod kubernetes_cluster;
 mod kubernetes_ingress_tainted;
 mod kubernetes_network;
+mod kubernetes_secrets;
 mod kubernetes_setting;
 mod kubernetes_snapshots;
 mod kubernetes_support;
@@ -42,6 +43,7 @@ pub(super) const FAMILY: Family = Family {
         &kubernetes_version::LINT,
         &kubernetes_support::LINT,
         &kubernetes_snapshots::LINT,
+        &kubernetes_secrets::LINT,
         &kubernetes_by_hand::LINT,
         &kubernetes_ingress_tainted::LINT,
         &kubernetes_charts_tainted::LINT,

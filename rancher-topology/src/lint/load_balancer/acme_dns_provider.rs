@@ -137,10 +137,8 @@ fn finding(dns: &AcmeDns, system: &str) -> Option<Diagnostic> {
     }
     let (_, address) = MOVED.iter().find(|(moved, _)| *moved == provider)?;
     let message = format!("the lego of {system} uses a former address of `{provider}`");
-    let mut finding =
-        unusable(message, &format!("the provider has replaced {address}, and orders fail without it"), "");
-    finding.severity = Severity::Warning;
-    Some(finding)
+    let why = format!("the provider has replaced {address}, and orders fail without it");
+    Some(unusable(message, &why, "").warning_if(true))
 }
 
 /// Returns the start of a remedy, if the package has a provider that the user may mean.

@@ -29,8 +29,6 @@ services:
     ..Lint::DEFAULTS
 };
 
-const SECRET_IN_LABEL: &str = "secret in a label";
-
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     // A command that is written as one string has been split at the spaces of a misspelt reference.
     let services = cx.document.services.values().zip(&cx.topology.services);
@@ -44,13 +42,16 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let finding = finding.here(written.escape_debug().to_string()).help(advice(near));
         findings.push(finding.warning_if(near != "secret"));
     }
-    let mut stays = |place: &str, span, help: &str| {
-        findings.push(
-            LINT.finding(format!("a {place} stays literal"), span)
-                .help(help)
-                .warning_if(place != SECRET_IN_LABEL),
-        );
-    };
+    let literal =
+        |place: &str, span, help: &str| LINT.finding(format!("a {place} stays literal"), span).help(help);
+    // A label can be the password of a proxy, and then this text would open it.
+    for spec in cx.document.services.values() {
+        for (key, _) in spec.labels.iter().filter(|(_, value)| secrets(value).next().is_some()) {
+            findings.push(literal("secret in a label", key.span, "move the label to `secret-labels`"));
+        }
+    }
+    let mut stays =
+        |place: &str, span, help: &str| findings.push(literal(place, span, help).warning_if(true));
     let has_reference = |text: &str| {
         parts(text).any(|(_, part)| matches!(part, Part::Own(_) | Part::Members(_) | Part::Secret(_)))
     };
@@ -68,9 +69,6 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                     "pass it in `build.args`, and keep it with `ENV` in the Dockerfile",
                 );
             }
-        }
-        for (key, _) in spec.labels.iter().filter(|(_, value)| secrets(value).next().is_some()) {
-            stays(SECRET_IN_LABEL, key.span, "move the label to `secret-labels`");
         }
         if let Some(health) = &spec.health
             && matches!(&health.probe, Probe::Http(http) if has_reference(http.path.as_str()))

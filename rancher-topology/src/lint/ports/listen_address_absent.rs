@@ -54,16 +54,14 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 written.environment.get_index(position).map_or(name.span, |(_, value)| value.span)
             }
         };
-        let mut finding = LINT
+        let finding = LINT
             .finding(
                 format!("`{}` listens on an address that its container does not have", name.value),
                 place(first.setting.place),
             )
             .here(format!("`{}` contains {}, the address of the node", first.setting.name, first.address))
-            .why("the process fails with `cannot assign requested address`");
-        if all.iter().all(|one| one.is_in_list) {
-            finding.severity = Severity::Warning;
-        }
+            .why("the process fails with `cannot assign requested address`")
+            .warning_if(all.iter().all(|one| one.is_in_list));
         let remedy = match first.everywhere {
             Everywhere::Address(address) => format!("listen on `{address}`"),
             Everywhere::Variable(variable, value) => format!("set `{variable}` to `{value}`"),

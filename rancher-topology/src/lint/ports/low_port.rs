@@ -2,7 +2,6 @@
 
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::EditionDefault;
 
 macro_rules! with_port {
     ($port:literal) => {
@@ -12,7 +11,9 @@ services:
   files: {run: /usr/local/bin/files, user: www-data, placement: node, listen: ",
             $port,
             "}
-  reader: {image: reader:1.4.2, placement: node, traffic-to: files}
+  reader: {run: /usr/local/bin/reader, placement: node, traffic-to: files}
+nodes:
+  node: {count: 3, first-address: {a: 10.0.1.10}, os: centos-7, engine: none, groups: nodes}
 security-groups:
   nodes:
     inbound:
@@ -27,9 +28,9 @@ security-groups:
 pub(super) const LINT: Lint = Lint {
     id: "low-port",
     severity: Severity::Warning,
-    summary: "A host process with a `user` listens on a port below 1024.",
-    reason: "Only root, or a process with the capability `CAP_NET_BIND_SERVICE`, can bind such a port. With `edition: 2027`, \
-             the systemd unit grants that capability. If the executable itself has the capability, allow this finding.",
+    summary: "A host process with a `user` listens on a port below 1024, on a node with an old systemd.",
+    reason: "Only root, or a process with the capability `CAP_NET_BIND_SERVICE`, can bind such a port. The unit grants \
+             that capability, but only since systemd 229. If the executable itself has the capability, allow this finding.",
     source: "capabilities(7); systemd.exec(5), `AmbientCapabilities`.",
     bad: with_port!("80"),
     good: with_port!("8080"),
@@ -41,16 +42,13 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for service in &topology.services {
         let Some(port) = topology.low_port_without_root(service) else { continue };
-        let has_old_systemd =
-            service.placement.iter().any(|node| !topology.pool_of(*node).has_ambient_capabilities());
-        if topology.has_default(EditionDefault::LowPorts) && !has_old_systemd {
+        if service.placement.iter().all(|node| topology.pool_of(*node).has_ambient_capabilities()) {
             continue;
         }
-        let remedy = if has_old_systemd { "" } else { "write `edition: 2027`, or " };
         findings.push(
             LINT.finding(format!("`{}` cannot bind port {port}", service.name), service.span)
                 .why("its `user` lacks the capability for ports below 1024")
-                .help(format!("{remedy}let it listen on a higher port")),
+                .help("let it listen on a higher port"),
         );
     }
 }

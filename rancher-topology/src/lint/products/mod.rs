@@ -1,7 +1,6 @@
 //! Checks that a server has the things that its product needs. Each lint reads one column of the product table.
 
 mod additions;
-mod etcd_compaction;
 mod product_address;
 mod product_files;
 mod product_health;
@@ -28,7 +27,6 @@ pub(super) const FAMILY: Family = Family {
     lints: &[
         &product_peers::LINT,
         &product_settings::LINT,
-        &etcd_compaction::LINT,
         &product_address::LINT,
         &product_names::LINT,
         &product_limits::LINT,

@@ -6,27 +6,26 @@ use super::{product_of, servers};
 use crate::diagnostic::{Edit, Severity};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{OPEN_FILES, rank};
-use crate::topology::{EditionDefault, Service};
 
 pub(super) const LINT: Lint = Lint {
     id: "product-limits",
     severity: Severity::Warning,
     summary: "A kernel parameter or a process limit is too low for a server.",
     reason: "A member of an Elasticsearch or OpenSearch cluster exits at startup if `vm.max_map_count` has the \
-             kernel's default. A container cannot set such a parameter, so it is set on the pool. With `product`, the \
-             pool and the service get these values by default. If your operating system already sets the parameter, \
-             declaring it as well does no harm. Since Docker 29, a container also gets a soft limit of only 1024 open \
-             files, unless the file has `edition: 2027`.",
+             kernel's default. A container cannot set such a parameter, so it is set on the pool. The pool and \
+             the service get these values by default, so this lint reports a lower value in the file.",
     source: "The columns `sysctls` and `ulimits` of each product, and its sources: `rancher-gen products NAME`.",
     bad: "\
 services:
-  search: {image: elasticsearch:9.2.1, placement: node-1, volumes: \"search:/usr/share/elasticsearch/data\"}
+  search: {image: elasticsearch:9.2.1, placement: node, volumes: \"search:/usr/share/elasticsearch/data\"}
+nodes:
+  node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes, sysctls: {vm.max_map_count: 65530}}
 ",
     good: "\
 services:
   search: {image: elasticsearch:9.2.1, placement: node, volumes: \"search:/usr/share/elasticsearch/data\"}
 nodes:
-  node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes, sysctls: {vm.max_map_count: 1048576}}
+  node: {first-address: {a: 10.0.1.10}, os: debian-13, engine: docker-29, groups: nodes}
 ",
     found: Found::Whole(check),
     ..Lint::DEFAULTS
@@ -58,35 +57,13 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 }
             }
         }
-        let mut too_few_files = Vec::new();
         for row in needs.limits(&needs.facts.ulimits) {
             let name = row.name.as_str();
             let set = service.options.ulimits.iter().find(|(own, _)| own == name);
-            if name == OPEN_FILES && row.keeps_soft_limit && set.is_none() && has_few_open_files(cx, service)
-            {
-                too_few_files.push(row.value);
-                continue;
-            }
             let Some(least) = row.least else { continue };
             if set.map_or(name != OPEN_FILES, |(_, limit)| rank(limit.hard) < rank(least)) {
                 report(["services", &service.name], "ulimits", name, least, row.value);
             }
         }
-        if let Some(value) = too_few_files.first() {
-            findings.push(
-                LINT.finding(format!("`{}` can open only 1024 files", service.name), product_of(written))
-                    .why(format!("that is the default since Docker 29, and {title} recommends {value}, because each connection is a file"))
-                    .help(format!("write `ulimits: {{{OPEN_FILES}: {value}}}` in `{}`", service.name))
-                    .suggest(vec![Edit::set(None, ["services", &service.name, "ulimits", OPEN_FILES], value.to_string())]),
-            );
-        }
     }
-}
-
-/// The unit of containerd 2.1.5 sets no limit, and Docker 29 needs that version. Source: moby/moby#51485.
-fn has_few_open_files(cx: &Context<'_>, service: &Service) -> bool {
-    let mut engines = service.placement.iter().map(|node| &cx.topology.pool_of(*node).engine);
-    service.is_container()
-        && !cx.topology.has_default(EditionDefault::OpenFiles)
-        && engines.any(|engine| engine.is_docker() && engine.version.at_least(29, 0))
 }

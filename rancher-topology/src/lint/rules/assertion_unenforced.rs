@@ -49,7 +49,7 @@ pub(super) fn applies(assertion: &Assertion, found: &Counterexample) -> bool {
 }
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
-    let is_all_enforced = cx.topology.enforces_outbound_rules() && cx.topology.container_firewall.is_none();
+    let is_all_enforced = cx.topology.enforces_outbound_rules() && !cx.topology.has_container_firewall();
     if is_all_enforced || cx.topology.assertions.iter().all(|assertion| assertion.can) {
         return;
     }

@@ -70,7 +70,7 @@ pub(super) fn public_flows<'c>(cx: &'c Context<'_>) -> Vec<(&'c Flow, [NodeId; 2
             // The notes for alerts have only names and states.
             FlowEndpoint::Pool(id) => {
                 flow.ports == topology[id].ssh()
-                    || cx.document.alerts.as_ref().is_some_and(|own| own.span == flow.span)
+                    || cx.document.alert_receivers().is_some_and(|own| own.span == flow.span)
             }
             FlowEndpoint::LoadBalancer(id) => {
                 let mut listeners =

@@ -37,7 +37,8 @@ pub(super) const LINT: Lint = Lint {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    if topology.container_firewall.is_none() {
+    // A file that does not ask for the firewall has its host processes and privileges on purpose.
+    if topology.container_firewall.is_assumed() || !topology.has_container_firewall() {
         return;
     }
     // The user cannot change the processes that follow from a database or a load balancer.

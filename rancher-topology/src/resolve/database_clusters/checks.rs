@@ -71,7 +71,11 @@ pub(super) fn keys_that_need_placement(document: &Document, spec: &Database, err
             span_of(&spec.packages),
             Some("remove the key: AWS installs all extensions that it offers"),
         ),
-        ("backup", span_of(&spec.backup), Some("remove the key: AWS keeps daily backups for `backup-days`")),
+        (
+            "backup",
+            spec.wanted_backup().map(|backup| backup.span),
+            Some("remove the key: AWS keeps daily backups for `backup-days`"),
+        ),
         ("locale", span_of(&spec.locale), Some("remove the key: RDS sorts like `en_US.UTF-8`")),
         (
             "slots",
@@ -224,7 +228,7 @@ fn keys_of_providers(spec: &Database, errors: &mut Vec<Diagnostic>) {
             span.map(|span| wrong(format!("`{key}` has no effect with `placement`"), span).help(help)),
         );
     }
-    if let Some(backup) = spec.backup.as_ref().filter(|backup| backup.copy.is_some()) {
+    if let Some(backup) = spec.wanted_backup().filter(|backup| backup.copy.is_some()) {
         errors.push(wrong("the backups of this database are dumps", backup.span).help("remove `copy`"));
     }
     if let Some(span) = span_of(&spec.extensions).filter(|_| spec.users.is_empty()) {

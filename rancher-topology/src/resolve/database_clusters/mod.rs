@@ -76,7 +76,7 @@ impl Placed {
     }
 
     fn has_archive(&self) -> bool {
-        self.spec.backup.as_ref().is_some_and(|backup| super::archives::wanted(backup).is_some())
+        self.spec.wanted_backup().is_some_and(|backup| super::archives::wanted(backup).is_some())
     }
 
     fn written_settings(&self) -> BTreeMap<String, String> {

@@ -1,15 +1,18 @@
 //! Gives each service with `product` the things that its product needs, where the topology has the facts.
+//! A server that only its image identifies gets the limits, which change neither its identity nor its data.
 //!
 //! The contents of `source` files are not known yet. The lints report what is still missing afterwards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::document::{self, Document, Quorum};
-use crate::product::{GivenBy, HOSTNAME, HostNames, Needs, OPEN_FILES, has_secret_settings, long_sessions};
+use crate::product::{
+    GivenBy, HOSTNAME, HostNames, Needs, OPEN_FILES, has_secret_settings, long_sessions, named_or_recognised,
+};
 use crate::scalar::{FileMode, FileOwner, Key, Ulimit};
 use crate::topology::{
-    EditionDefault, EnvironmentValue, Known, Membership, PoolId, Service, ServiceId, ServiceNetwork,
-    StartedBy, Topology,
+    EnvironmentValue, Known, Membership, PoolId, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
+    TrafficTarget,
 };
 
 const RUNS_AS: &str = "the user that the service's product runs as";
@@ -18,12 +21,13 @@ const RUNS_AS: &str = "the user that the service's product runs as";
 const HARD_OPEN_FILES: i64 = 524_288;
 
 pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
+    limits(document, topology);
+    compact_stores_of_patroni(topology);
     if topology.services.iter().all(|service| service.product.is_none()) {
         return;
     }
     let names = HostNames::of(topology);
     let declared = topology.service_ids().zip(document.services.values());
-    let mut sysctls: BTreeMap<(PoolId, String), i64> = BTreeMap::new();
     let changed: Vec<(ServiceId, Service)> = declared
         .filter(|(id, _)| topology[*id].product.is_some())
         .filter_map(|(id, spec)| {
@@ -43,21 +47,30 @@ pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
                 product.user = needs.user();
             }
             service.find_secrets();
-            ulimits(&needs, spec, &mut service);
-            if topology.has_default(EditionDefault::SharedMemory) {
-                shared_memory(&needs, &mut service);
-            }
-            for row in needs.limits(&needs.facts.sysctls) {
-                for node in &service.placement {
-                    let value =
-                        sysctls.entry((topology[*node].pool, row.name.to_string())).or_insert(row.value);
-                    *value = row.value.max(*value);
-                }
-            }
             Some((id, service))
         })
         .collect();
     for (id, service) in changed {
+        topology.parts.services[id.0] = service;
+    }
+    idle_timeouts(topology);
+}
+
+fn limits(document: &Document, topology: &mut Topology) {
+    let mut sysctls: BTreeMap<(PoolId, String), i64> = BTreeMap::new();
+    for (id, spec) in topology.service_ids().zip(document.services.values()) {
+        // The rendered files do not define the containers of a starter.
+        let is_ours = topology[id].product.is_some() || topology[id].started_by == StartedBy::Person;
+        let Some(needs) = Needs::of(topology, id).filter(|_| is_ours) else { continue };
+        let mut service = topology[id].clone();
+        ulimits(&needs, spec, &mut service);
+        shared_memory(&needs, &mut service);
+        for row in needs.limits(&needs.facts.sysctls) {
+            for node in &service.placement {
+                let value = sysctls.entry((topology[*node].pool, row.name.to_string())).or_insert(row.value);
+                *value = row.value.max(*value);
+            }
+        }
         topology.parts.services[id.0] = service;
     }
     for ((pool, name), value) in sysctls {
@@ -67,7 +80,47 @@ pub(in super::super) fn apply(document: &Document, topology: &mut Topology) {
             own.push((name, Known::assumed(value.to_string(), "a product on these nodes needs it")));
         }
     }
-    idle_timeouts(topology);
+}
+
+/// By default, etcd keeps every revision, and refuses all writes at its quota of 2 GB. Kubernetes compacts its etcd, and
+/// Patroni does not. Source: etcd, "Maintenance".
+fn compact_stores_of_patroni(topology: &mut Topology) {
+    const RETENTION: &str = "ETCD_AUTO_COMPACTION_RETENTION";
+    let is = |id: ServiceId, title: &str| {
+        named_or_recognised(topology, id).is_some_and(|product| product.title.as_str() == title)
+    };
+    let patronis = topology.service_ids().filter(|id| is(*id, "Patroni"));
+    let mut stores = BTreeSet::new();
+    for traffic in patronis.flat_map(|id| &topology[id].traffic_to) {
+        if let TrafficTarget::Services(servers) = &traffic.to {
+            stores.extend(
+                servers.iter().copied().filter(|id| is(*id, "etcd") && !may_set_retention(&topology[*id])),
+            );
+        }
+    }
+    for id in stores {
+        let service = &mut topology.parts.services[id.0];
+        service
+            .environment
+            .extend(RETENTION.parse().map(|name| (name, EnvironmentValue::Literal("1h".to_owned()))));
+        record(service, "environment", format!("{RETENTION}=1h"));
+    }
+}
+
+/// A configuration file replaces all variables and options, and the text of a `source` is not known yet.
+fn may_set_retention(service: &Service) -> bool {
+    let mut texts: Vec<String> = service.arguments();
+    for (name, value) in &service.environment {
+        texts.push(name.to_string());
+        if let EnvironmentValue::Literal(text) = value {
+            texts.push(text.clone());
+        }
+    }
+    texts.extend(service.files.iter().filter_map(|file| file.text.as_deref()).map(str::to_owned));
+    let text = texts.join(" ").to_ascii_lowercase().replace('_', "-");
+    text.contains("auto-compaction-retention")
+        || text.contains("config-file")
+        || service.files.iter().any(|file| file.source.is_some())
 }
 
 fn ulimits(needs: &Needs<'_>, spec: &document::Service, service: &mut Service) {

@@ -147,6 +147,7 @@ fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {
         ("error-page", spec.error_page.as_ref().map(|written| written.span)),
         ("response-headers", spec.response_headers.keys().next().map(|name| name.span)),
         ("compress", spec.compress.as_ref().map(|written| written.span)),
+        ("stream-requests", spec.stream_requests.as_ref().map(|written| written.span)),
         ("sticky", spec.sticky.as_ref().map(|written| written.span)),
         ("access-log", spec.access_log.as_ref().map(|written| written.span)),
     ];

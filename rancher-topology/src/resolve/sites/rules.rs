@@ -80,6 +80,7 @@ impl Rules<'_> {
             error_page: spec.error_page.clone(),
             response_headers: spec.response_headers.clone(),
             compress: spec.compress.clone(),
+            stream_requests: spec.stream_requests.clone(),
             sticky: spec.sticky.clone(),
             access_log: spec.access_log.clone(),
         };

@@ -56,11 +56,27 @@ forget_former_connections() {
     change bash "$ETC/iptables/traffic.sh" forget "$former"
 }
 
+# The default is for new nodes. On a running one, it would replace each container, and block connections that nobody has declared yet.
+refuse_assumed_container_firewall() {
+    if [ -z "$ASSUMES_CONTAINER_FIREWALL" ] || ! live; then return; fi
+    if [ "$CONTAINER_FIREWALL_MODE" = off ]; then
+        if [ -z "${CONTAINERS[*]-}" ] || [ ! -e "$ETC/iptables/traffic.list" ]; then return; fi
+        die "the containers here would lose their firewall, because a pool has a Docker before 20.10. Nothing was changed. Update that \`engine\`, or write at the top of the topology file: container-firewall: off"
+    fi
+    if [ ! -e "$HERE/iptables/traffic.list" ] || [ -e "$ETC/iptables/traffic.list" ]; then return; fi
+    # A node can have had only containers that no firewall confines, such as those in the host's network.
+    case $(kept_setting CONTAINER_FIREWALL_MODE | tr -d "'") in enforce | report) return ;; esac
+    if [ -z "$INSTALLED_CONTAINERS" ] && ! takes_over_now; then return; fi
+    die "the containers here run without a firewall, and the topology file names no mode. Nothing was changed. Write one of these at its top:
+  container-firewall: report   replaces each container once, and lists the connections that \`enforce\` would block
+  container-firewall: off      keeps the containers as they are"
+}
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or remove that key from the topology"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or write \`container-firewall: off\` into the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do

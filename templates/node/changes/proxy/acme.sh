@@ -46,6 +46,8 @@ remove_account_key() {
     if [ -e /etc/haproxy/acme/account.key ]; then run rm -f /etc/haproxy/acme/account.{key,map}; fi
 }
 
+remove_site_keys() { change rm -rf /etc/haproxy/acme; }
+
 acme_action() { # export-key|import-key|order
     local key
     case $1 in

@@ -79,7 +79,7 @@ fn compare(declared: &[PortRange], open: &[u16]) -> Finding {
 pub(super) fn probe(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
     let topology = context.topology;
     let nodes: Vec<NodeId> = topology.node_ids().collect();
-    if nodes.len() < 2 && topology.container_firewall.is_none() {
+    if nodes.len() < 2 && !topology.has_container_firewall() {
         return Ok(Vec::new());
     }
     progress("trying the connections between the nodes");
@@ -91,7 +91,7 @@ pub(super) fn probe(context: &Context<'_>) -> Result<Vec<Check>, Failure> {
         let probed =
             output.and_then(|output| serde_json::from_str::<Probed>(&output.stdout).or(Err(output.stderr)));
         let finding = match probed {
-            Ok(probed) => probed.finding(topology.container_firewall.is_some()),
+            Ok(probed) => probed.finding(topology.has_container_firewall()),
             Err(reason) => Finding::differs(&format!("the probe has not run: {reason}")),
         };
         Check { kind: CheckKind::Connections, subject: topology[*node].name.to_string(), finding }

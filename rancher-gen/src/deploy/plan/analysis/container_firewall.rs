@@ -26,7 +26,7 @@ fn runs_job(schedule: &Schedule) -> bool {
 
 /// Describes the effects of an edit while the key stays.
 pub(super) fn describe_changes(PlanInput { topology, survey, .. }: PlanInput<'_>, schedule: &mut Schedule) {
-    if topology.container_firewall.is_none() {
+    if !topology.has_container_firewall() {
         return;
     }
     for old in &survey.earlier {
@@ -83,8 +83,8 @@ pub(super) fn describe_move(topology: &Topology, schedule: &mut Schedule) {
         add_waiting_clients(topology, &mut schedule.plan);
     }
     let plan = &mut schedule.plan;
-    if topology.container_firewall.is_none() {
-        plan.notes.push("without `container-firewall`, the services share their networks again. So each container is replaced once, and stops first".to_owned());
+    if !topology.has_container_firewall() {
+        plan.notes.push("with `container-firewall: off`, the services share their networks again. So each container is replaced once, and stops first".to_owned());
         return;
     }
 
@@ -100,7 +100,7 @@ pub(super) fn describe_move(topology: &Topology, schedule: &mut Schedule) {
             listed(&scaled)
         ));
     }
-    if topology.container_firewall == Some(ContainerFirewall::Enforce) {
+    if *topology.container_firewall == ContainerFirewall::Enforce {
         plan.warnings.push(
             "no node has recorded the containers' connections yet, and the undeclared ones will be blocked. \
              To list them first, deploy `container-firewall: report`"

@@ -29,4 +29,5 @@ mod single_jobs;
 pub(super) mod sites;
 pub(super) mod stand_ins;
 pub(super) mod turns;
+pub(super) mod unprotected_data;
 mod versions;

@@ -1,6 +1,7 @@
 //! `deploy`: brings a version to the nodes, one after another.
 
 use crate::deploy::plan::analysis::rollout::Rollout;
+use crate::deploy::plan::analysis::unprotected_data;
 use crate::deploy::plan::phases::{
     certificates, firewalls, images, installations, kubernetes, logins, members, mesh, passwords, removals,
     sites,
@@ -8,12 +9,18 @@ use crate::deploy::plan::phases::{
 use crate::deploy::plan::{PlanInput, Schedule};
 
 pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedule) {
-    let Some(mut rollout) = Rollout::analyse(input, schedule) else { return };
+    let rollout = Rollout::analyse(input, schedule);
+    // These follow from the file alone, so the first attempt names them beside any other obstacle.
+    schedule.plan.obstacles.extend(unprotected_data::obstacles(input));
+    let Some(mut rollout) = rollout else { return };
 
     // All nodes get their images before any service stops, so that a missing image costs no downtime.
     images::list_builds(&rollout, schedule);
     images::ship(&rollout, schedule);
     images::pull(&rollout, schedule);
+
+    // A failure of a later step must not leave the passwords on. No firewall has changed yet, so a login that fails has one cause.
+    logins::restrict(input, schedule);
 
     // A request that the new version refuses must reach no job and no new container.
     let gated_proxies = sites::close(&rollout, schedule);
@@ -45,9 +52,6 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     // Each node has the new password by now.
     passwords::retire(input, schedule);
-
-    // The firewalls are confirmed by now, so a login that fails has only one possible cause.
-    logins::restrict(input, schedule);
 
     // Rancher needs the whole cluster, and the authority needs the proxies.
     kubernetes::apply_charts(&rollout, schedule);

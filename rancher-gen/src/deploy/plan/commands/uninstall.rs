@@ -9,6 +9,7 @@ use rancher_topology::Topology;
 use crate::deploy::plan::analysis::{notes, preflight};
 use crate::deploy::plan::phases::removals::former_nodes;
 use crate::deploy::plan::{PlanInput, Schedule};
+use crate::deploy::refusal::Refusal;
 use crate::deploy::report::Plan;
 use crate::deploy::step::move_data::place;
 use crate::deploy::step::uninstall::UninstallNode;
@@ -41,8 +42,16 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
         describe_removal(input.topology, machine, &mut schedule.plan);
     }
     if schedule.plan.changes_nodes() {
-        let warning = "the history of deployments is removed too, and other programs on these machines lose the firewall";
-        schedule.plan.warnings.push(warning.to_owned());
+        schedule.plan.warnings.push("the history of deployments is removed too".to_owned());
+        if input.options.accepts(Refusal::FirewallRemoval) || input.options.force {
+            schedule
+                .plan
+                .warnings
+                .push("the machines lose their firewall and their automatic updates".to_owned());
+        } else {
+            let note = "the firewall and the automatic updates stay. To remove them too, add: --accept firewall-removal";
+            schedule.plan.notes.push(note.to_owned());
+        }
     }
     notes::of_nodes(input, &mut schedule.plan);
 }

@@ -79,8 +79,8 @@ pub(super) fn page<'s>(cx: &Context<'_>, sites: &'s [SiteRow]) -> AccessPage<'s>
     AccessPage {
         sites,
         rows,
-        confines: topology.container_firewall == Some(ContainerFirewall::Enforce),
-        reports: topology.container_firewall == Some(ContainerFirewall::Report),
+        confines: *topology.container_firewall == ContainerFirewall::Enforce,
+        reports: *topology.container_firewall == ContainerFirewall::Report,
         is_on_aws: *topology.network.provider == Provider::Aws,
         exceptions: exceptions(topology),
     }

@@ -2,7 +2,7 @@
 
 use rancher_topology::Topology;
 use rancher_topology::product::{member_scripts, stored_data, without_replica};
-use rancher_topology::topology::{EditionDefault, Pool, ServiceId};
+use rancher_topology::topology::{Pool, ServiceId};
 use serde::Serialize;
 
 use super::{file_argument, node_names};
@@ -66,7 +66,7 @@ fn subjects(topology: &Topology, kind: &str) -> Option<Vec<ServiceId>> {
     match kind {
         "node" => only_if(topology.nodes.len() > 1),
         "blocked" => only_if(topology.service_ids().any(|id| topology.confines(id))),
-        "restart" => only_if(topology.uses_default(EditionDefault::AutomaticUpdates)),
+        "restart" => only_if(topology.node_ids().any(|node| topology.pool_of(node).has_apt())),
         "tunnel" => only_if(topology.wireguard.is_some()),
         "docker" | "version" => only_if(topology.pools.iter().any(Pool::has_docker)),
         "domain" => only_if(topology.acme.is_some()),

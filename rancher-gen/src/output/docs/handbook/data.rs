@@ -7,12 +7,12 @@ use rancher_topology::Topology;
 use rancher_topology::document::{FolderCopy, Provider};
 use rancher_topology::failure::{Durability, Thing, Writes};
 use rancher_topology::product::{data_without_volume, stored_data};
-use rancher_topology::topology::{Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId, StartedBy};
+use rancher_topology::topology::{Backup, BackupMethod, Backups, Database, Kubernetes, ServiceId};
 use serde::Serialize;
 
 use super::{NodeClass, node_names};
 use crate::answers::data::place;
-use crate::answers::failure::data::{backup_with, extent};
+use crate::answers::failure::data::{extent, has_own_data};
 use crate::answers::failure::writes::explanation;
 use crate::output::docs::many;
 
@@ -91,13 +91,6 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> DataPage {
     }
 }
 
-/// Kubernetes has one row for all its services. Rancher 1.x keeps its data in its database, and its containers only share their settings.
-pub(super) fn has_own_data(topology: &Topology, id: ServiceId) -> bool {
-    let service = &topology[id];
-    let is_of_rancher = topology.rancher_1.is_some() && service.started_by != StartedBy::Person;
-    !is_of_rancher && !service.kind.is_tunnel() && !topology.is_of_kubernetes(id)
-}
-
 /// Describes the loss of a folder, given the most hours that its backup lacks.
 pub(super) fn loss_in_words(hours: Option<u32>, backup: Option<&Backup>) -> String {
     match hours {
@@ -154,9 +147,9 @@ fn protection(topology: &Topology, id: ServiceId, path: &str, writes: Option<&Wr
     let nodes = &topology[id].placement;
     // The node with the least protection counts.
     let node = *nodes.iter().min_by_key(|node| {
-        (backup_with(topology, id, **node, path).is_some(), topology.is_on_data_disk(**node, path))
+        (topology.backup_with(id, **node, path).is_some(), topology.is_on_data_disk(**node, path))
     })?;
-    let backup = backup_with(topology, id, node, path);
+    let backup = topology.backup_with(id, node, path);
     let (hours, _) = extent(topology, id, node, path, &|lost| nodes.contains(lost));
     let loss_with_all = loss_in_words(hours, backup);
     let backup = match (backup, hours) {

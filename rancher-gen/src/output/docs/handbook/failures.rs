@@ -11,11 +11,12 @@ use rancher_topology::product::{data_without_volume, stored_data};
 use rancher_topology::topology::{NodeId, ServiceId, TrafficTarget};
 use serde::Serialize;
 
-use super::data::{has_own_data, loss_in_words};
+use super::data::loss_in_words;
 use super::{Damage, NodeClass, file_argument, node_names};
 use crate::answers::command::Command;
 use crate::answers::data::place;
-use crate::answers::failure::data::{backup_with, goes_with_node};
+use crate::answers::failure::data::goes_with_node;
+use crate::answers::failure::data::has_own_data;
 use crate::answers::failure::writes::explanation;
 use crate::output::docs::many;
 
@@ -170,7 +171,7 @@ fn data_at_risk(simulation: &Simulation<'_>, damage: &Damage) -> Vec<String> {
     let topology = simulation.topology();
     let (mut data, mut judged) = (Vec::new(), BTreeSet::new());
     for loss in &damage.lost_data {
-        let backup = backup_with(topology, loss.id, topology[loss.id].placement[0], &loss.folders[0]);
+        let backup = topology.backup_with(loss.id, topology[loss.id].placement[0], &loss.folders[0]);
         let places = many::some(loss.folders.iter().map(|path| place(path)));
         data.push(format!("{}: {} in {places}", loss.service, loss_in_words(loss.hours, backup)));
         judged.insert(Thing::Service(loss.id));

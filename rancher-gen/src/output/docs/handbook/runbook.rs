@@ -12,7 +12,6 @@ use super::data::stops_service;
 use super::failures::any_of;
 use super::{NodeClass, file_argument, is_behind_cdn, node_names};
 use crate::answers::command::Command;
-use crate::answers::failure::data::backup_with;
 use crate::output::docs::many;
 use crate::output::terraform::label::label;
 use crate::quote::{Format, Unquotable};
@@ -241,7 +240,7 @@ fn recovery(topology: &Topology, class: &NodeClass) -> Recovery {
     let (mut restored, mut abandoned) = (IndexSet::new(), IndexSet::new());
     for loss in &class.damage.lost_data {
         for path in &loss.folders {
-            match backup_with(topology, loss.id, node, path) {
+            match topology.backup_with(loss.id, node, path) {
                 Some(backup) => restored.insert(topology[backup.service].name.to_string()),
                 None => abandoned.insert(loss.service.clone()),
             };

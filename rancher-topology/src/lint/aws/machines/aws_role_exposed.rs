@@ -113,7 +113,7 @@ pub(super) fn at_stake(cx: &Context<'_>, id: ServiceId, pool: PoolId) -> Option<
         Some(Stake {
             what: format!("the secret {secret} of the alerts"),
             remedy: "name another pool in `reporters` of `alerts`".to_owned(),
-            span: cx.document.alerts.as_ref()?.span,
+            span: cx.document.alert_receivers()?.span,
         })
     })
 }
