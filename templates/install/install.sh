@@ -15,7 +15,8 @@
 #   install.sh --job JOB         only run a job of this folder, unless its version has succeeded; install.sh does that first anyway
 #   install.sh --run JOB         run an installed job now, and wait for its end
 #   install.sh --stand-in NAME   start this folder's version of a container beside it, to serve until the next installation has ended
-#   install.sh --uninstall       stop the services of this node and remove the installed files; data stays
+#   install.sh --uninstall       stop the services of this node and remove the installed files; the data, the firewall and the
+#                                automatic updates stay
 #   install.sh --hand-back       uninstall, and start the containers again that `takes-over` has stopped
 #
 #   --dry-run                    print what would be done, and do nothing
@@ -115,6 +116,9 @@
 #   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
 #                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
 #   --logins WORK                `restrict` sshd to keys for two minutes, `confirm` that from a new connection, or `revert` it
+#   --restore-files NAMES        give containers the configuration files of the last healthy folder again, unless they have proven the
+#                                new ones
+#   --erase-secrets NAMES        after --uninstall, erase the secrets; of the passwords of backups, only the named ones
 #   --record                     store the records on standard input
 #   --revert                     bring back the earlier firewall instead of confirming the new one
 #

@@ -52,6 +52,8 @@ declare -A ACTIONS=(
     [load]='2 load_build changes'
     [maintain]='1 maintain changes'
     [logins]='1 logins_action changes'
+    [restore-files]='1 restore_files changes'
+    [erase-secrets]='1 erase_secrets changes'
     [record]='0 write_records changes'
     [revert]='0 revert_firewall changes'
 )
