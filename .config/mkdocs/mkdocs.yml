@@ -87,7 +87,6 @@ nav:
       - Known products: configuration/known-products.md
       - Rancher and Kubernetes: configuration/kubernetes.md
       - Import and take-over: configuration/import.md
-      - Editions: configuration/editions.md
   - Operation:
       - Deployments: operation/deployments.md
       - Releases: operation/releases.md

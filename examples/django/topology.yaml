@@ -1,4 +1,5 @@
 name: documents
+backups: none # name a storage before you have users
 nodes:
   server: {os: debian-13, engine: docker-29, hosts: {docs-1: 203.0.113.17}}
 endpoints:

@@ -9,7 +9,6 @@ use rancher_topology::prelude::*;
 pub(crate) fn cluster() -> Result<Document, Box<dyn Error>> {
     let mut site = Builder::new("shop", Edition::E2027);
     site.mesh().backups("sftp:shop@storage.example.com:backups").alerts("HOOK");
-    site.container_firewall(ContainerFirewall::Enforce);
 
     let servers =
         [("s1", "203.0.113.17".parse()?), ("s2", "198.51.100.42".parse()?), ("s3", "192.0.2.201".parse()?)];

@@ -26,6 +26,7 @@ load-balancers:
     listeners:
       - {listen: 5432/tcp, forward: 5432/tcp}
 
+alerts: none # with `{webhook: {secret: HOOK}}`, a failed backup sends a message
 backups: {to: "sftp:backup@10.60.2.5:/srv"}
 
 services:

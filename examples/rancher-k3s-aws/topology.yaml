@@ -28,5 +28,6 @@ kubernetes:
   address: api
   ingress: front
   datastore: store
+  server-config: {secrets-encryption: true}
   rancher: {version: 2.14.3, hostname: rancher.example.com}
 assert: [internet cannot reach store]

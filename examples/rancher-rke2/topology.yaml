@@ -11,4 +11,6 @@ kubernetes:
   servers: server
   address: 10.60.1.100 # keepalived moves it between the servers
   rancher: {version: 2.14.3, hostname: rancher.example.com}
+allow:
+  kubernetes-snapshots: The example has no bucket. Name one under `snapshots` before you rely on the cluster
 assert: [agent cannot reach server on 2379/tcp]

@@ -1,4 +1,5 @@
 name: shop
+backups: none # name a storage before you have users
 nodes:
   app:
     os: debian-13

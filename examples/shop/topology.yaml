@@ -20,6 +20,7 @@ load-balancers:
     health-check: HTTP:3000/up
     listeners: [{listen: 80/http, forward: 3000/http}]
 
+alerts: none # with `{webhook: {secret: HOOK}}`, a failed backup sends a message
 backups: {to: "s3:https://s3.example.com/shop-backups"}
 
 x-app: &app

@@ -1,6 +1,5 @@
 name: shop
 mesh: wireguard
-container-firewall: enforce
 nodes:
   all:
     os: debian-13

@@ -25,7 +25,7 @@ fn a_backup_that_could_not_be_restored_is_refused() {
             file("/b", &format!("{DB}, {dump}, environment: {{POSTGRES_INITDB_WALDIR: /exports}}")),
             "uses `waldir`",
         ),
-        (file("/b", DB), "no service has `backup`"),
+        (file("/b", "image: 'a:1', placement: n-1, volumes: '/a:/a'"), "no service has `backup`"),
         (file("/b", &format!("{DB}, {running}")), "open files can be damaged"),
         (file("/b", &format!("{}, {dump}", DB.edited("n-1", "n"))), "several instances"),
         (file("/b", &format!("image: 'postgres:17.6', placement: n-1, {dump}")), "is on no volume"),

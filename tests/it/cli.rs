@@ -257,7 +257,6 @@ fn render_summarises_findings_by_kind_and_validate_prints_them_in_full() {
     let socket = "/var/run/docker.sock:/var/run/docker.sock";
     let text = std::fs::read_to_string(&file)
         .unwrap()
-        .edited("container-firewall: enforce", "")
         .edited("volumes: \"/srv/cache:/data\"", &format!("volumes: [/srv/cache:/data, {socket}]"))
         .edited("    image: registry", &format!("    volumes: {socket}\n    image: registry"));
     std::fs::write(&file, &text).unwrap();

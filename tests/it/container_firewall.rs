@@ -149,7 +149,7 @@ fn a_site_starts_once_unless_a_service_calls_its_name() {
 
 #[test]
 fn the_plan_and_the_diff_say_what_each_step_takes() {
-    let project = Project::new(&SHOP.edited("container-firewall: MODE\n", ""));
+    let project = Project::new(&shop("off"));
     let scaled = |mode: &str| shop(mode).edited("listen: [7700, 7701]", "listen: [7700, 7701], scale: 2");
     project.write("report.yaml", &scaled("report"));
     project.write("enforce.yaml", &scaled("enforce").edited(" mail,", ""));

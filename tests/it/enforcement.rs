@@ -8,6 +8,7 @@ use crate::support::fixtures::haproxy::Project;
 
 /// The range of `company` contains the nodes, so only outbound rules stand between `web` and `db`.
 const SHOP: &str = "name: shop
+container-firewall: off
 nodes:
   app: {os: debian-13, engine: docker-29, hosts: {shop-1: 10.0.0.2}}
   data: {os: debian-13, engine: docker-29, hosts: {shop-2: 10.0.0.4}}
@@ -19,6 +20,7 @@ services:
 ";
 
 const ON_AWS: &str = "name: shop
+container-firewall: off
 network: {name: lan, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}
 nodes:
   app: {os: debian-13, engine: docker-29, first-address: 10.0.1.10}
@@ -27,6 +29,7 @@ services:
 ";
 
 const BRIDGES: &str = "name: apps
+container-firewall: off
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {apps-1: 203.0.113.17}}}
 endpoints: {admins: {addresses: 198.51.100.0/24, traffic-to: 'app:22'}}
 bridges: {shop: {}, wiki: {}, jail: {internal: true}}

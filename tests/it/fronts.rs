@@ -36,7 +36,7 @@ fn only_the_front_reaches_the_proxy() {
 
 #[test]
 fn a_front_that_others_could_imitate_is_an_error() {
-    let text = CLUB.edited("behind: cdn", "behind: [cdn, tunnel]");
+    let text = CLUB.edited("behind: cdn", "behind: [cdn, tunnel]") + "container-firewall: off\n";
     for (old, new, message) in [
         ("[192.0.2.0/24, '2001:db8::/32']", "internet", "everyone could name a false visitor"),
         ("addresses: [192.0.2.0/24, '2001:db8::/32']", "host: cdn.example.com", "needs `addresses`"),

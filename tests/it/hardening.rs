@@ -19,7 +19,6 @@ fn has_finding(file: &str, id: &str) -> bool {
 
 #[test]
 fn each_setting_has_its_finding_and_its_harmless_form_has_none() {
-    let mongo = "image: 'mongo:8.0.23', product: mongodb, product-role: mongod, volumes: 'data:/data/db'";
     let tool = |keys: &str| format!("image: 'tool:1.0.0', {keys}");
     let cases = [
         ("secrets-mounted", tool("volumes: '/var/lib/:/host:ro'"), tool("volumes: '/var/lib/tool:/host:ro'")),
@@ -39,7 +38,6 @@ fn each_setting_has_its_finding_and_its_harmless_form_has_none() {
             tool("security-opt: 'seccomp=unconfined'"),
             tool("security-opt: 'no-new-privileges:true'"),
         ),
-        ("product-limits", mongo.to_owned(), format!("{mongo}, ulimits: {{nofile: 64000}}")),
         ("volume-hides-release", format!("{PHP}{NGINX}"), format!("{PHP}{NGINX}").edited("pages", "uploads")),
         (
             "volume-hides-release",

@@ -395,7 +395,7 @@ fn a_new_node_gets_the_networks_and_the_labels() {
     for (network, expected) in [
         (
             "driver_opts: {com.docker.network.driver.mtu: 1400}",
-            "--opt=com.docker.network.driver.mtu=1400 rancher-gen_",
+            "--opt=com.docker.network.driver.mtu=1400 --gateway=",
         ),
         (
             "driver: macvlan, ipam: {config: [{subnet: 10.0.1.0/24}, {subnet: 10.0.2.0/24}]}",
@@ -688,7 +688,7 @@ fn a_changed_default_is_named_exactly_if_it_is_rendered() {
             "depends_on: {b: {condition: service_healthy}}",
             "depends_on: [b]",
         ),
-        ("addresses from 172.16.252.0/22", "172.16.252.0-22", "", "networks: [fixed]"),
+        ("addresses from 10.255.0.0/16", "--subnet=10.255.", "", "networks: [fixed]"),
     ] {
         for (keys, is_changed) in [(changed, true), (unchanged, false)] {
             let imported = import(&format!(

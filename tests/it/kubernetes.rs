@@ -38,7 +38,7 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
 
 #[test]
 fn servers_with_a_datastore_join_nothing_and_a_written_list_extends_ours() {
-    let keys = "  servers: server\n  ingress-controller: none\n  server-config: {disable: servicelb}";
+    let keys = "  servers: server\n  ingress-controller: none";
     let lines = K3S.lines().filter(|line| {
         !line.starts_with("  rancher:") && !line.starts_with("  ingress:") && !line.contains("front")
     });

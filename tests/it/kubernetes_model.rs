@@ -11,7 +11,7 @@ const K3S: &str = include_str!("../../examples/rancher-k3s-aws/topology.yaml");
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_examples_give_the_answers_of_their_readmes() {
     for (example, command, answer) in [
-        ("rke2", "validate", "1 note"),
+        ("rke2", "validate", "no findings"),
         ("rke2", "reach office kubernetes --port 6443", "through kubernetes-address:6443"),
         ("rke2", "simulate --fail server-1", "nothing is lost"),
         ("rke2", "simulate", "any 2 of server-1"),

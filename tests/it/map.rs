@@ -227,7 +227,7 @@ fn reach_follows_a_domain_through_its_listener() {
             "error: there is nothing called `https://shop.example.com`\n  did you mean `shop.example.com`?",
         ),
         ("admin eu.admin.example.com --port 80", 1, "no: admin@shop-1 does not reach sites "),
-        ("web shop.example.com/ --port 443", 0, "yes: web@shop-1 reaches sites "),
+        ("web shop.example.com/ --port 443", 1, "no: web@shop-1 does not reach sites "),
         ("internet eu.admin.example.com --port 80-81", 1, "no: internet does not reach admin@shop-1 "),
         ("office eu.admin.example.com --port 443", 1, "no: office does not reach sites "),
         ("internet shop.example.com/api?page=2 --port 443", 0, "yes: internet reaches api@shop-1 "),

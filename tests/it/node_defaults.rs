@@ -158,7 +158,7 @@ fn a_server_gets_its_limits_also_without_product() {
         assert_says(&rendered(&format!("{database}}}"), "compose.yaml"), r#"shm_size: "256m""#);
         assert_says(&rendered(&format!("{database}, shm-size: 1g}}"), "compose.yaml"), r#"shm_size: "1g""#);
     }
-    let search = "s: {image: 'elasticsearch:9.2.1', volumes: 's:/usr/share/elasticsearch/data'}";
+    let search = "s: {image: 'elasticsearch:9.2.1', volumes: 'search:/usr/share/elasticsearch/data'}";
     assert_says(&rendered(search, "sysctl.conf"), "vm.max_map_count");
 }
 

@@ -16,6 +16,7 @@ use crate::support::tree::on_disk;
 
 const HEAD: &str = "
 name: club
+container-firewall: off
 nodes: {app: {os: debian-13, engine: docker-29, hosts: {a: 10.0.0.2, b: 10.0.0.3}}}
 endpoints: {office: {addresses: 10.0.9.0/24, traffic-to: 'app:22'}}
 ";

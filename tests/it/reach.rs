@@ -271,7 +271,11 @@ fn published_port_of_a_service_points_to_the_container_port() {
 
 #[test]
 fn outbound_rules_of_plain_machines_are_reported_as_not_enforced() {
-    let out = reach(OPEN_AND_SHUT, &["web", "198.51.100.7", "--port", "587"]).out;
+    let out = reach(
+        &format!("container-firewall: off\n{OPEN_AND_SHUT}"),
+        &["web", "198.51.100.7", "--port", "587"],
+    )
+    .out;
     assert!(out.starts_with("yes: ") && out.contains("not enforced: no rule of `open`"), "{out}");
 }
 

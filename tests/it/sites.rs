@@ -274,13 +274,13 @@ fn on_aws_a_rule_is_translated_or_refused() {
     assert_eq!(
         rules.collect::<Vec<_>>(),
         [
-            format!("example.com /admin /admin/* [192.0.2.0/24, 198.51.100.0/24]: {admin}"),
             format!("example.com /admin /admin/* [2001:db8::/32]: {admin}"),
+            format!("example.com /admin /admin/* [192.0.2.0/24, 198.51.100.0/24]: {admin}"),
             "example.com /admin /admin/* []: the status 403".to_owned(),
+            "www.example.com []: a redirect to example.com".to_owned(),
             format!("example.com []: {web}"),
             "blog.example.com []: the status 503".to_owned(),
             "blog.example.com []: `443 to 28241/http on app`".to_owned(),
-            "www.example.com []: a redirect to example.com".to_owned(),
         ]
     );
     // Other names must not lead to the private site, although it is the first.

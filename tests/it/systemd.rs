@@ -19,6 +19,7 @@ const SINCE: [(&str, &str, u16); 46] = [
     ("Unit", "AssertPathExists", 218),
     ("Unit", "StartLimitIntervalSec", 230),
     ("Service", "Type", 0),
+    ("Service", "LimitNOFILE", 0),
     ("Service", "RemainAfterExit", 0),
     ("Service", "Environment", 0),
     ("Service", "EnvironmentFile", 0),

@@ -163,7 +163,6 @@ fn a_key_of_a_derived_network_is_not_dropped() {
 #[test]
 fn the_first_file_of_the_readme_is_built_from_types() -> Result<(), Box<dyn std::error::Error>> {
     let mut file = Document::new("shop".parse()?, Network::derived());
-    file.edition = Some(rancher_topology::document::Edition::E2027.into());
 
     let hosts = Named::from([("shop-1".parse()?, Host::new("203.0.113.17".parse()?).into())]);
     file.nodes.insert("app".parse()?, Pool::of_hosts(hosts, Os::Debian13, "docker-29".parse()?).into());

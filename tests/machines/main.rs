@@ -67,6 +67,7 @@ mod released;
 mod rented;
 mod replicas;
 mod restart_policies;
+mod safe_defaults;
 mod secrets;
 mod series;
 mod shop;

@@ -3,6 +3,8 @@
 use std::fs;
 use std::process::Command;
 
+use rancher_gen::deploy::{Obstacle, Refusal};
+
 use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
@@ -126,7 +128,12 @@ pub(crate) fn assert_replays(cluster: &Cluster, version: &str, words: &str, acti
     run_released(cluster, version, &format!("{words} --dry-run --save-survey survey.json"));
     let survey = fs::read_to_string(cluster.desk().join("survey.json")).unwrap();
     let plan = rancher_gen::deploy::replay(&survey).unwrap();
-    assert!(plan.obstacles.is_empty() && plan.tasks.iter().any(|task| task.action == action), "{plan}");
+    // An earlier release did not ask for these decisions.
+    let is_new = |obstacle: &Obstacle| matches!(obstacle.refusal, Refusal::NoBackup | Refusal::NoAlerts);
+    assert!(
+        plan.obstacles.iter().all(is_new) && plan.tasks.iter().any(|task| task.action == action),
+        "{plan}"
+    );
 }
 
 /// Runs a command of a released program, which must succeed.

@@ -62,9 +62,9 @@ pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Resul
     Err(Failure::said(Exit::No, message)
         .and("nothing was written. Write one of these at the top of the file:")
         .and(
-            "container-firewall: report   replaces each container once, and lists what `enforce` would block",
+            "container-firewall: report  # replaces each container once, and lists what `enforce` would block",
         )
-        .and("container-firewall: off      keeps the containers as they are"))
+        .and("container-firewall: off     # keeps the containers as they are"))
 }
 
 /// Stops the next `terraform apply`, if the folder has listener rules that were numbered by their positions. Returns a warning.

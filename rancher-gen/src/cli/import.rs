@@ -223,9 +223,10 @@ fn summary(args: &Args, imported: &Imported) -> String {
     }
 }
 
-/// The take-over replaces all containers anyway, so the key costs no further downtime now.
-const OFFER_OF_CONTAINER_FIREWALL: &str =
-    "To learn which connections the containers open, add `container-firewall: report`.";
+/// The take-over replaces all containers anyway, so `report` costs no further downtime.
+const NEXT_DECISIONS: &str =
+    "Once `status` lists no undeclared connection, write `container-firewall: enforce`.
+Before `deploy`, name a storage in `backups`, or write `backups: none`.";
 
 fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &str) -> String {
     let mut text = String::new();
@@ -244,7 +245,7 @@ fn steps_after_kamal(args: &Args, imported: &Imported, file: &str, findings: &st
     format!(
         "{text}
 The firewall will close every port that `endpoints` does not list.
-{OFFER_OF_CONTAINER_FIREWALL}
+{NEXT_DECISIONS}
 Never run `kamal remove` or `kamal accessory remove`: they delete the data of accessories.
 Next:
   rancher-gen validate {file}  # {findings}
@@ -278,7 +279,7 @@ fn steps_after_compose(args: &Args, imported: &Imported, file: &str, findings: &
     format!(
         "{text}
 The firewall will close every port that `endpoints` does not list.
-{OFFER_OF_CONTAINER_FIREWALL}
+{NEXT_DECISIONS}
 Never run `docker compose down -v` in the old folder: the new containers use the same volumes.
 Next:
   rancher-gen validate {file}  # {findings}

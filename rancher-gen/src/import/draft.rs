@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use rancher_topology::Span;
-use rancher_topology::document::read;
+use rancher_topology::document::{ContainerFirewall, read};
 use rancher_topology::prelude::{Diagnostic, Document, Layout, Severity, Topology, validate};
 use rancher_topology::validate::lint;
 
@@ -53,6 +53,13 @@ pub(super) fn check(
         let report = validate(&text.out);
         let errors: Vec<&Diagnostic> =
             report.findings.iter().filter(|own| own.severity == Severity::Error).collect();
+        if let Some(error) = errors.iter().find(|error| error.id == "container-firewall")
+            && frame.container_firewall.as_deref() != Some(&ContainerFirewall::Off)
+        {
+            files.doubt(None, format!("{}. So the file has `container-firewall: off`", error.message));
+            frame.container_firewall = Some(ContainerFirewall::Off.into());
+            continue;
+        }
         if rounds.next().is_some()
             && (find_private_ports(&text, &errors, &mut closed, files)
                 || repair(&mut root, &text, &errors, files))
@@ -198,7 +205,6 @@ impl Text {
 
 /// Removes or accepts the causes of errors. Returns whether anything changed.
 fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Files) -> bool {
-    let (mut removed, mut accepted) = (BTreeMap::new(), Vec::new());
     // Only the user knows whether data may be lost, so these errors stay in the result.
     const LOST_DATA: [&str; 5] = [
         "data-divided",
@@ -207,6 +213,7 @@ fn repair(root: &mut Value, text: &Text, errors: &[&Diagnostic], files: &mut Fil
         "data-under-host-name",
         "data-without-volume",
     ];
+    let (mut removed, mut accepted) = (BTreeMap::new(), Vec::new());
     for error in errors.iter().filter(|error| !LOST_DATA.contains(&error.id)) {
         let entries: Vec<&Entry> = error.labels.iter().filter_map(|label| text.entry(label.span)).collect();
         let mut keys =

@@ -119,7 +119,11 @@ mod tests {
     use crate::validate::complete;
 
     fn range(text: &str) -> String {
-        crate::load(&complete(text)).unwrap().network.service_network.to_string()
+        crate::load(&complete(&format!("container-firewall: off\n{text}")))
+            .unwrap()
+            .network
+            .service_network
+            .to_string()
     }
 
     #[test]

@@ -268,6 +268,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
         "only the user knows it",
         &[
             "aws-disk-mount",
+            "kubernetes-secrets",
             "balancer-without-clients",
             "rancher-1-registration-url",
             "rancher-1-registration-url-listener",

@@ -10,6 +10,7 @@ use crate::edit::Edit as _;
 /// `CLIENT` is in the settings of a service on two nodes. Its servers are on other nodes.
 const OWN: &str = "\
 name: lab
+container-firewall: off
 network: {name: lan, cidr: 10.8.0.0/16, subnets: {a: {cidr: 10.8.1.0/24}}}
 endpoints:
   admins: {addresses: 10.8.9.0/24, traffic-to: ['front:22', 'back:22', 'edge:22', gate]}

@@ -28,7 +28,12 @@ kubernetes:";
 
 /// Replaces `OLD => NEW`, or adds a key to `kubernetes`. ` && ` separates several edits.
 fn edited(text: &str, edits: &str) -> String {
+    const ENCRYPTION: &str = "  server-config: {secrets-encryption: true}\n";
     edits.split(" && ").filter(|edit| !edit.is_empty()).fold(text.to_owned(), |text, edit| {
+        if let Some(keys) = edit.strip_prefix("server-config: {").filter(|_| text.contains(ENCRYPTION)) {
+            return text
+                .edited(ENCRYPTION, &format!("  server-config: {{secrets-encryption: true, {keys}\n"));
+        }
         let added = format!("  {edit}\n{KEY}");
         let (old, new) = edit.split_once(" => ").unwrap_or((KEY, &added));
         text.edited(old, new)
@@ -42,8 +47,7 @@ fn loaded(text: &str, edits: &str) -> Topology {
 
 #[track_caller]
 fn assert_clean(text: &str) {
-    let mut findings = validate(text).findings;
-    findings.retain(|finding| finding.id != "kubernetes-snapshots");
+    let findings = validate(text).findings;
     assert!(findings.is_empty(), "{text}\n{findings:#?}");
 }
 

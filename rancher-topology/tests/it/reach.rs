@@ -210,6 +210,7 @@ fn on_aws(text: &str) -> String {
 }
 
 const SHUT: &str = "\
+container-firewall: off
 nodes:
   front: {first-address: {a: 10.0.1.10}, os: debian-12, engine: docker-27.3.1, groups: fronts}
   back: {first-address: {b: 10.0.2.10}, os: debian-12, engine: docker-27.3.1, groups: backs, public-address: false}

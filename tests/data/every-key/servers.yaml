@@ -1,5 +1,6 @@
 # Rented servers, with each kind of service.
 name: shop
+container-firewall: off
 nodes:
   app: {os: debian-13, engine: docker-29, hosts: {app-1: {address: 10.0.1.10, public: 203.0.113.17}, app-2: {address: 10.0.1.11}}}
 endpoints:

@@ -31,7 +31,7 @@ values:
     traffic-to: ["internet:587", "app:2222"]
   Document:
     name: [another]
-    edition: [2027]
+    edition: [2026]
     mesh: [{kind: wireguard}]
     acme: [{directory: "https://ca.example.com/directory"}]
     backups: [{to: "s3://shop-backups"}]
@@ -271,6 +271,7 @@ exceptions:
     Pool.groups Database.groups LoadBalancer.groups LoadBalancer.subnets Service.started-by Kubernetes.address Kubernetes.ingress Kubernetes.datastore: another file has the name
   # Changed alone, these give only findings.
   findings:
+    Document.edition: it names the format, and selects nothing
     Document.assert Network.stated-subnets: they are claims, which `validate` checks
     ? Host.mesh-address Network.id Subnet.id SecurityGroup.id Bridge.create-options Access.ecr Access.logs Access.session-manager TrafficToMapping.through Tunnel.key Database.password Listener.health-check-host Listener.redirect Service.maintenance-clients ListenerRule.maintenance-clients Service.strip-path Service.product-role Service.cluster Service.features Service.observed-on Service.restart-limit ConfigFile.source Tunnel.carries Tunnel.entry Kubernetes.datastore Rancher1.load-balancer
     : they need a second key, which the finding names

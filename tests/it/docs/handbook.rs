@@ -108,7 +108,7 @@ fn each_edit_changes_its_answer() {
     let kinds: Vec<&str> = runbook.table("Alerts")[1..].iter().map(|row| row[0].as_str()).collect();
     assert_eq!(
         kinds.join(" "),
-        "node service machine firewall gap memory docker data copy mount version timer update disk domain watcher"
+        "node service machine firewall gap blocked memory docker data copy mount version timer update disk domain watcher restart"
     );
 }
 

@@ -307,6 +307,7 @@ fn the_docs_of_a_plain_cluster_mention_neither_aws_nor_rancher() {
         "Security group store",
         "Services",
         "Host firewalls",
+        "Container options",
         "Diagram",
     ];
     assert_eq!(main.headings, wanted);

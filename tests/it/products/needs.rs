@@ -134,14 +134,20 @@ fn nodes_and_processes_get_their_limits() {
     let pool = |text: String, value: &str| {
         text.replacen("  n: {", &format!("  n: {{sysctls: {{vm.max_map_count: {value}}}, "), 1)
     };
-    says(&with(SEARCH, ""), "product-limits", "`sysctls: {vm.max_map_count: 1048576}` in `n`");
+    says(&with(SEARCH, ""), "product-limits", "");
+    says(&pool(with(SEARCH, ""), "65530"), "product-limits", "`sysctls: {vm.max_map_count: 1048576}` in `n`");
     says(&pool(with(SEARCH, ""), "262144"), "product-limits", "");
     says(
         &pool(with(&format!("product: elasticsearch, {SEARCH}"), ""), "65530"),
         "product-limits",
         "at least 262144",
     );
-    says(&pool(with(locked, ""), "262144"), "product-limits", "`ulimits: {memlock: -1}`");
+    says(&with(locked, ""), "product-limits", "");
+    says(
+        &with(&format!("{locked}, ulimits: {{memlock: 64}}"), ""),
+        "product-limits",
+        "`ulimits: {memlock: -1}`",
+    );
     says(
         &pool(with(&format!("{SEARCH}, ulimits: {{nofile: 4096}}"), ""), "262144"),
         "product-limits",

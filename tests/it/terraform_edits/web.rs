@@ -30,7 +30,7 @@ fn plan_prints_the_steps_that_an_edit_needs() {
         (&[("DB_PASSWORD", "OTHER")], "put the secret OTHER", "STOP"),
         (&[("cache", "locks")], "/update.py", "HOST_OF_LOCKS"),
         (&[("count: 2", "count: 3")], "firewalls block web-3", "STOP"),
-        (&[("10.50.2.11", "10.50.2.12")], "block web-2, so they open first", "web-1"),
+        (&[("10.50.2.11", "10.50.2.12")], "block web-2, so they open first", "restarts"),
         (&[("count: 3", "count: 4")], "restarts nginx", "block"),
     ] {
         let plan = project.compare(&["plan"], &old, &edited(&old, edits));

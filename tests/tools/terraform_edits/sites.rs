@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::process::Command;
 
 use super::account::Account;
 use crate::support::cli::{assert_says, rancher_gen};
 use crate::support::fixtures::haproxy::{SITES_ON_AWS, private_sites_on_aws};
 use crate::support::fixtures::terraform_edits::Project;
-use crate::support::tools::run;
+use crate::support::tools::{released_program, run};
 
 pub(super) const ZONE: &str = r#"resource "aws_route53_zone" "public" { name = "example.com" }
 provider "aws" { region = "eu-west-1" }
@@ -46,7 +47,7 @@ fn the_rules_are_applied_audited_and_changed() {
 
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
-fn with_the_edition_a_new_path_leaves_the_other_rules_out_of_the_plan() {
+fn rules_of_0_1_6_move_once_after_a_stop_and_a_new_path_leaves_them_alone() {
     let project = Project::new();
     let account = Account::start(&project);
     fs::write(project.path().join("zone.tf"), ZONE).unwrap();
@@ -65,14 +66,28 @@ fn with_the_edition_a_new_path_leaves_the_other_rules_out_of_the_plan() {
             .filter(|(action, address)| action == wanted && address.starts_with("aws_lb_listener_rule."))
             .count()
     };
-    apply(SITES_ON_AWS);
+    fs::write(project.path().join("old.yaml"), SITES_ON_AWS).unwrap();
+    let mut released = Command::new(released_program("0.1.6"));
+    run(released.args(["render", "old.yaml", "--out", "rendered"]).current_dir(project.path()));
+    account.terraform("apply -parallelism=30");
 
-    let with_edition = format!("edition: 2027\n{SITES_ON_AWS}");
-    let step = apply(&with_edition);
-    assert_eq!([count(&step, "delete"), count(&step, "create"), step.len()], [8, 8, 16], "{step:?}");
+    let upgraded = format!("container-firewall: off\n{SITES_ON_AWS}");
+    assert_says(&project.render(&upgraded, &[]), "Terraform stops until you delete");
+    assert_says(
+        &run(&mut account.shell("! terraform -chdir=rendered/terraform apply 2>&1")),
+        "requests can reach the wrong site",
+    );
+    fs::remove_file(project.terraform().join("moved-listener-rules.tf")).unwrap();
+    let step = apply(&upgraded);
+    assert_eq!([count(&step, "delete"), count(&step, "create")], [8, 8], "{step:?}");
+    assert!(
+        step.iter()
+            .all(|(action, address)| action == "update" || address.starts_with("aws_lb_listener_rule.")),
+        "{step:?}"
+    );
 
     let api = "  api: {image: 'api:1.0.0', domain: example.com/api/v1, listen: 9000}\n";
-    let added = apply(&format!("{with_edition}{api}"));
+    let added = apply(&format!("{upgraded}{api}"));
     assert!(added.iter().all(|(action, _)| action == "create"), "{added:?}");
     assert_eq!(count(&added, "create"), 1, "{added:?}");
     account.audit();

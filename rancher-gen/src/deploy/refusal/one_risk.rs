@@ -8,7 +8,9 @@ use super::Refusal;
 use crate::template::Templates;
 
 /// The ids that several checks read, with their number. Each comment says why they have the same risk.
-const SHARED_IDS: [(&str, usize); 5] = [
+const SHARED_IDS: [(&str, usize); 6] = [
+    // An installation or an uninstallation removes it, and the plan says so.
+    ("firewall-removal", 3),
     // An installation replaces the edits, and an uninstallation removes them.
     ("edited-files", 2),
     // The plan, the builds after the pulls, and a restart.

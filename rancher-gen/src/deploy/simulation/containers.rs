@@ -275,7 +275,7 @@ impl Cluster {
             self.stop(host, &name);
         }
         let node = self.node(host);
-        *node = Node { disk: std::mem::take(&mut node.disk), ..Node::default() };
+        *node = Node { disk: std::mem::take(&mut node.disk), is_locked: node.is_locked, ..Node::default() };
     }
 
     fn start(&mut self, host: &Host, name: &str, definition: String) {

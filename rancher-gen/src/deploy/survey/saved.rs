@@ -96,8 +96,10 @@ fn is_saved_survey(contents: &[u8]) -> bool {
 impl SavedSurvey {
     /// Reads a file, which someone can have edited. It checks all that the planner takes for granted.
     pub(in crate::deploy) fn from_json(text: &str) -> Result<Self, Error> {
-        let SurveyFile { environment, has_moved_jobs, record, request, options, mut survey, .. } =
+        let SurveyFile { environment, has_moved_jobs, mut record, request, options, mut survey, .. } =
             parse(text)?;
+        record.migrate(environment.as_deref(), &mut std::collections::HashMap::new());
+        super::machine::migrate_records(&mut survey.machines);
         let mut topology = load_topology(&record, environment.as_deref())?;
         if has_moved_jobs {
             topology =

@@ -211,3 +211,29 @@ fn a_clone_in_another_thread_has_the_same_nodes() {
     std::thread::spawn(move || clone.switch_off("a")).join().unwrap();
     assert_eq!(images_of_app(&nodes), ["-", "app:1"]);
 }
+
+#[test]
+fn a_failed_release_is_undone_unless_it_can_have_changed_data() {
+    let stopping = SITE.edited("'app:1'", "'app:TAG', update: stop-first");
+    let with_store =
+        "  store: {image: 'store:1', placement: a, listen: 80, volumes: 'rows:/data', backup: none}\n";
+    let keeping = Options { no_rollback: true, ..Options::default() };
+    for (text, options, is_undone) in [
+        (stopping.clone(), Options::default(), true),
+        (stopping.clone(), keeping, false),
+        (stopping.edited("migrate:1", "migrate:TAG"), Options::default(), false),
+        (stopping.clone() + with_store, Options::default(), true),
+        (stopping.edited("after:", "traffic-to: store, after:") + with_store, Options::default(), false),
+        (stopping.edited("after:", "traffic-to: 'internet:443', after:"), Options::default(), false),
+        (stopping.clone() + "container-firewall: off\n", Options::default(), false),
+    ] {
+        let [old, new] = ["1", "2"].map(|tag| Version::load(&text.replace("TAG", tag), None, None).unwrap());
+        let nodes = SimulatedNodes::default();
+        assert_result(&deploy(&nodes, &old, &options), End::Done);
+        nodes.break_image("app:2");
+        let report = deploy(&nodes, &new, &options);
+        assert_result(&report, End::Failed);
+        assert_eq!(images_of_app(&nodes) == ["app:1", "app:1"], is_undone, "{text}");
+        assert_eq!((report.rollback.is_some(), report.can_roll_back), (is_undone, !is_undone), "{text}");
+    }
+}

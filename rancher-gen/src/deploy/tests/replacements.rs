@@ -23,6 +23,7 @@ const SITE: &str = "domain: a.test, https: false, listen: 80, health: /up";
 fn file(nodes: usize, keys: &str, others: &str) -> String {
     let text = format!(
         "name: a
+container-firewall: off
 network: {{name: lan, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
 nodes: {{n: {{count: {nodes}, first-address: 10.0.1.11, os: debian-13, engine: docker-29}}}}
 services:

@@ -16,7 +16,7 @@ APT::Periodic::Enable \"1\";
 APT::Periodic::Update-Package-Lists \"1\";
 APT::Periodic::Unattended-Upgrade \"1\";
 Unattended-Upgrade::Automatic-Reboot \"false\";
-// An update of these would restart Docker, a database or a voter. `rancher-gen reboot --upgrade` installs them in turn.
+// An update of these would restart the engine, a database or a voter. `rancher-gen reboot --upgrade` installs them in turn.
 Unattended-Upgrade::Package-Blacklist {
 ";
 

@@ -9,11 +9,12 @@ pub(super) const LINT: Lint = Lint {
     id: "service-network-size",
     severity: Severity::Error,
     summary: "The service network has too few addresses for the containers of a node.",
-    reason: "Each container needs one address in the service network. The first and last addresses of the range are \
+    reason: "With `container-firewall: off`, each container needs one address in the service network. The first and last addresses of the range are \
              reserved, and Docker assigns one more to the node. Docker cannot start a container when no address is \
              free.",
     source: "Docker Docs, \"docker network create\", `--subnet` and `--gateway`; RFC 1122, section 3.2.1.3.",
     bad: "\
+container-firewall: off
 network:
   name: lab
   cidr: 10.0.0.0/16
@@ -24,6 +25,7 @@ services:
   worker: {image: worker:2.1.0, placement: node, listen: []}
 ",
     good: "\
+container-firewall: off
 network:
   name: lab
   cidr: 10.0.0.0/16
@@ -82,6 +84,7 @@ mod tests {
             let services = (0..services).map(service).collect::<Vec<_>>().join("\n");
             let text = format!(
                 "name: lab
+container-firewall: off
 network: {{name: lab, cidr: 10.0.0.0/16, service-network: 10.9.0.0/{prefix}, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
 nodes: {{node: {{count: 1, first-address: {{a: 10.0.1.10}}, os: debian-13, engine: docker-29, groups: g}}}}
 security-groups: {{g: {{inbound: []}}}}

@@ -37,6 +37,7 @@ struct Row {
 }
 
 const ON_AWS: &str = "it sets up a resource on AWS, and this network has no `provider: aws`";
+const AWS_STREAMS: &str = "a load balancer of AWS never waits for the body of a request";
 const NO_CONTAINERS: &str = "it applies to the containers under `services`, and the file has none";
 
 const ROWS: &[Row] = &[
@@ -57,6 +58,13 @@ const ROWS: &[Row] = &[
         why: ON_AWS,
     },
     Row { place: "databases *", keys: &["instance-type", "storage"], has_effect: is_on_aws, why: ON_AWS },
+    Row { place: "services *", keys: &["stream-requests"], has_effect: has_own_proxy, why: AWS_STREAMS },
+    Row {
+        place: "load-balancers * listeners rules",
+        keys: &["stream-requests"],
+        has_effect: has_own_proxy,
+        why: AWS_STREAMS,
+    },
     Row { place: "", keys: &["logging"], has_effect: has_containers, why: NO_CONTAINERS },
     Row { place: "network", keys: &["service-network"], has_effect: has_containers, why: NO_CONTAINERS },
     Row {
@@ -112,6 +120,10 @@ const ROWS: &[Row] = &[
 
 fn is_on_aws(cx: &Context<'_>, _: &WrittenKey) -> bool {
     *cx.topology.network.provider == Provider::Aws
+}
+
+fn has_own_proxy(cx: &Context<'_>, key: &WrittenKey) -> bool {
+    !is_on_aws(cx, key)
 }
 
 fn has_containers(cx: &Context<'_>, _: &WrittenKey) -> bool {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::mentions::mentions;
 use super::servers::entry;
-use crate::diagnostic::{Edit, Severity, Span};
+use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::fix::{list, word};
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Input, Lint};
@@ -14,12 +14,12 @@ use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
     id: "undeclared-dependency",
-    severity: Severity::Note,
+    severity: Severity::Warning,
     summary: "A variable or a command names a server on the same node, and `traffic-to` does not.",
-    reason: "The connection works, because containers on the same node can reach each other. But the map has no arrow \
-             for it, and `simulate` and the alerts say that the client works without its dependency. The connection \
-             breaks when either service moves to another node. `after` sets only the start order. With \
-             `container-firewall: enforce`, the connection is blocked, and the finding is a warning.",
+    reason: "The firewall for containers blocks the connection. `after` sets only the start order. With \
+             `container-firewall: report` or `off`, the connection works, and the finding is a note. But the map has no \
+             arrow for it, `simulate` and the alerts say that the client works without its dependency, and the \
+             connection breaks when either service moves to another node.",
     source: "The topology file.",
     bad: "\
 services:
@@ -69,14 +69,13 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 edits.push(Edit::set(None, ["services", server, "listen"], port.range.to_string()));
             }
         }
-        let finding = LINT
-            .finding(format!("`{name}` uses `{}`, but does not declare that", names.join("`, `")), span)
-            .warning_if(topology.confines(client));
-        let why = if topology.confines(client) {
-            "`container-firewall` blocks this connection"
+        let (severity, why) = if topology.confines(client) {
+            (Severity::Warning, "`container-firewall` blocks this connection")
         } else {
-            "the map, `simulate` and the alerts know only the declared connections"
+            (Severity::Note, "the map, `simulate` and the alerts know only the declared connections")
         };
+        let message = format!("`{name}` uses `{}`, but does not declare that", names.join("`, `"));
+        let finding = Diagnostic::new(LINT.id, severity, message, span);
         findings.push(
             finding
                 .why(why)

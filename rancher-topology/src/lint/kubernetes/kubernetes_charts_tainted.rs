@@ -21,7 +21,7 @@ kubernetes:
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
   rancher: {version: 2.14.3, hostname: rancher.example.com}
-  server-config: {node-taint: ['CriticalAddonsOnly=true:NoExecute']}
+  server-config: {secrets-encryption: true, node-taint: ['CriticalAddonsOnly=true:NoExecute']}
 "
     ),
     good: with_servers!(
@@ -33,6 +33,7 @@ kubernetes:
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}
   rancher: {version: 2.14.3, hostname: rancher.example.com}
+  server-config: {secrets-encryption: true}
 "
     ),
     found: Found::Whole(check),

@@ -14,6 +14,7 @@ pub(super) const LINT: Lint = Lint {
         "\
 kubernetes:
   version: v1.35.7+k3s1
+  server-config: {secrets-encryption: true}
   servers: server
   address: 10.0.1.100
   snapshots: {bucket: example-snapshots}

@@ -13,7 +13,7 @@ services:
             "}
   reader: {run: /usr/local/bin/reader, placement: node, traffic-to: files}
 nodes:
-  node: {count: 3, first-address: {a: 10.0.1.10}, os: centos-7, engine: none, groups: nodes}
+  node: {count: 3, first-address: {a: 10.0.1.10, b: 10.0.2.10, c: 10.0.3.10}, os: other, systemd: 219, engine: none, groups: nodes}
 security-groups:
   nodes:
     inbound:

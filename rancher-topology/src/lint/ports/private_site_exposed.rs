@@ -9,6 +9,7 @@ macro_rules! with_admin_on {
     ($node:literal) => {
         concat!(
             "\
+container-firewall: off
 security-groups: {}
 nodes:
   app: {hosts: {app-1: 10.0.1.10}, os: debian-13, engine: docker-29}

@@ -10,6 +10,7 @@ macro_rules! with_keys {
     ($keys:literal) => {
         concat!(
             "\
+container-firewall: off
 security-groups: {}
 nodes:
   app: {hosts: {app-1: 10.0.1.10}, os: debian-13, engine: docker-29}

@@ -11,6 +11,7 @@ macro_rules! with_company {
     ($addresses:literal) => {
         concat!(
             "\
+container-firewall: off
 security-groups: {}
 nodes:
   app: {hosts: {app: 10.0.1.10}, os: debian-13, engine: docker-29}

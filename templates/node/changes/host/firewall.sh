@@ -68,8 +68,8 @@ refuse_assumed_container_firewall() {
     case $(kept_setting CONTAINER_FIREWALL_MODE | tr -d "'") in enforce | report) return ;; esac
     if [ -z "$INSTALLED_CONTAINERS" ] && ! takes_over_now; then return; fi
     die "the containers here run without a firewall, and the topology file names no mode. Nothing was changed. Write one of these at its top:
-  container-firewall: report   replaces each container once, and lists the connections that \`enforce\` would block
-  container-firewall: off      keeps the containers as they are"
+  container-firewall: report  # replaces each container once, and lists the connections that \`enforce\` would block
+  container-firewall: off     # keeps the containers as they are"
 }
 
 check_container_firewall() {
