@@ -24,8 +24,8 @@ pub(crate) fn load_earlier(text: &str, chosen: Option<&str>) -> Result<Topology,
 }
 
 /// Returns a text that rancher-gen 0.1 has recorded, with its defaults written out.
-pub(crate) fn migrated(text: &str, chosen: Option<&str>) -> Option<String> {
-    rancher_topology::migration::from_0_1(text, of_earlier(text, chosen)).ok()
+pub(crate) fn migrated(text: &str, chosen: Option<&str>) -> String {
+    rancher_topology::migration::from_0_1(text, of_earlier(text, chosen))
 }
 
 /// Returns the rendered folder of commands that name none.

@@ -18,6 +18,10 @@ add_mask() { # TEXT
         +) forms+='|-' ;;
         /) forms+='|_' ;;
         esac
+        # JSON can have the code of a whole character in place of its first byte, and nothing for the further ones.
+        if ((code & 128)); then
+            if ((code & 64)); then forms+='|(\\+u[0-9A-Fa-f]{4}){1,2}'; else forms+='|'; fi
+        fi
         if [[ '.[\*^$+?(){}|/' == *"$sign"* ]]; then sign=\\$sign; fi
         pattern+="(\\\\*$sign|$forms)"
     done < <(printf %s "$1")

@@ -38,9 +38,10 @@ fn a_node_restarts_for_its_version_and_its_settings_but_not_for_members_or_chart
 
 #[test]
 fn servers_with_a_datastore_join_nothing_and_a_written_list_extends_ours() {
-    let keys = "  servers: server\n  ingress-controller: none";
+    let keys = "  servers: server\n  ingress-controller: none\n  server-config: {disable: servicelb}";
     let lines = K3S.lines().filter(|line| {
-        !line.starts_with("  rancher:") && !line.starts_with("  ingress:") && !line.contains("front")
+        ["rancher:", "ingress:", "server-config:"].iter().all(|key| !line.starts_with(&format!("  {key}")))
+            && !line.contains("front")
     });
     let tree = rendered(&lines.collect::<Vec<_>>().join("\n").replace("  servers: server", keys)).tree;
     let config = file(&tree, "nodes/server-1/processes/k3s-server/files/etc/rancher/k3s/config.yaml");

@@ -34,9 +34,10 @@ fn a_stored_version_keeps_its_firewall_and_its_backups() {
         (format!("{SHOP}{WITH_DATA}{staged}"), Some("production"), Off, "db"),
         (format!("{SHOP}{WITH_DATA}{staged}"), Some("staging"), Report, "db"),
     ] {
-        let migrated = from_0_1(&text, environment).unwrap();
+        let migrated = from_0_1(&text, environment);
         let topology = load_in(&migrated, environment).unwrap();
         assert_eq!(*topology.container_firewall, mode, "{migrated}");
+        assert_eq!(topology.environment.as_deref(), environment);
         let backups = topology.all_backups();
         assert_eq!(
             String::from_iter(backups.iter().map(|backup| topology[backup.service].name.as_str())),
@@ -44,7 +45,7 @@ fn a_stored_version_keeps_its_firewall_and_its_backups() {
             "{migrated}"
         );
         assert!(backups.iter().all(|backup| backup.archive.is_none()), "{migrated}");
-        assert_eq!(from_0_1(&migrated, environment).unwrap(), migrated);
+        assert_eq!(from_0_1(&migrated, environment), migrated);
     }
 }
 

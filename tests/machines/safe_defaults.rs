@@ -92,6 +92,7 @@ fn a_rollback_to_a_version_of_0_1_6_keeps_its_containers_without_a_firewall() {
     let store = || cluster.run("n-1", "docker inspect -f '{{.Id}} {{.State.StartedAt}}' store");
     let before = store();
 
+    cluster.ends_with(0, "restart web --yes");
     cluster.deploy_fails(&file("2"), "", "container-firewall: off");
     let rendered = crate::support::examples::without_docs(&file("2")).tree;
     crate::support::examples::onto(&rendered, &cluster.desk().join("rendered"));
@@ -128,12 +129,19 @@ fn a_short_file_blocks_connections_undoes_failures_and_protects_a_removed_node()
     }
     assert_says(&cluster.ends_with(0, "logs tool --node n-1"), "n-1 | key ***");
 
-    // Without a rollback, the files alone come back.
     let files = || ["n-1", "n-2"].map(|node| cluster.run(node, "cat /etc/rancher-gen/files/tool/conf"));
     let broken = file.edited("/conf: good", "/conf: bad");
     cluster.deploy_fails(&broken, "", "was rolled back");
     assert_eq!(files(), ["good", "good"]);
-    cluster.deploy_fails(&broken, "--no-rollback", "has its earlier configuration files again");
+    // A service with data gets no rollback, so the files alone come back.
+    let file = file + "    volumes: notes:/notes\n    backup: none\n";
+    cluster.deploy(&file, "");
+    let printed = cluster.deploy_fails(
+        &file.edited("/conf: good", "/conf: bad"),
+        "",
+        "has its earlier configuration files again",
+    );
+    assert_says(&printed, "rancher-gen rollback");
     assert_eq!(files(), ["good", "good"]);
     cluster.deploy(&file, "");
 

@@ -28,7 +28,7 @@ fn migrated(out: &Path, text: Option<String>, chosen: Option<&str>) -> Result<Op
     if tree::container_firewall(out)?.is_some() {
         return Ok(text);
     }
-    Ok(text.map(|text| environment::migrated(&text, chosen).unwrap_or(text)))
+    Ok(text.map(|text| environment::migrated(&text, chosen)))
 }
 
 /// Returns the mode to record for a topology.
@@ -39,9 +39,14 @@ pub(super) fn container_firewall(topology: &Topology) -> String {
 
 /// Refuses a default that turns the container firewall of a folder on or off.
 pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Result<(), Failure> {
-    let off = ContainerFirewall::Off.to_string();
+    let (off, chosen) = (ContainerFirewall::Off.to_string(), topology.environment.as_deref());
     let outputs = tree::outputs_below(out, "nodes/")?;
-    let before = tree::container_firewall(out)?.unwrap_or_else(|| off.clone());
+    let before = match tree::container_firewall(out)? {
+        Some(mode) => mode,
+        // A folder of rancher-gen 0.1 has only its topology file, and a partial one not even that.
+        None => (source(out, chosen)?.and_then(|text| environment::load_earlier(&text, chosen).ok()))
+            .map_or_else(|| off.clone(), |old| container_firewall(&old)),
+    };
     let after = container_firewall(topology);
     let is_unaffected = before.is_empty()
         || after.is_empty()
@@ -71,7 +76,7 @@ pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Resul
 ///
 /// Terraform deletes the old rules and creates the new ones in no order, so requests can reach another site meanwhile.
 pub(super) fn stop_moving_listener_rules(out: &Path, chosen: Option<&str>) -> Result<String, Failure> {
-    let text = if tree::container_firewall(out)?.is_none() { tree::terraform_source(out)? } else { None };
+    let text = if tree::container_firewall(out)?.is_none() { terraform_source(out, chosen)? } else { None };
     if !text.is_some_and(|text| had_rules_by_position(&text, chosen)) {
         return Ok(String::new());
     }
@@ -90,8 +95,7 @@ fn had_rules_by_position(text: &str, chosen: Option<&str>) -> bool {
     if written.and_then(|file| file.edition).is_some_and(|edition| *edition >= Edition::E2027) {
         return false;
     }
-    let text = environment::migrated(text, chosen).unwrap_or_else(|| text.to_owned());
-    let Ok(old) = environment::load_earlier(&text, chosen) else { return false };
+    let Ok(old) = environment::load_earlier(text, chosen) else { return false };
     let balancers =
         old.load_balancers.iter().filter(|balancer| *balancer.kind == LoadBalancerKind::Application);
     let mut listeners = balancers.flat_map(|balancer| &balancer.listeners);

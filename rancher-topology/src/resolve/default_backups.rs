@@ -13,12 +13,23 @@ use crate::topology::{ServiceId, Topology};
 
 /// The things that a service or a database gets without asking.
 pub(crate) struct DefaultBackup {
-    pub(crate) name: Name,
+    name: Name,
     /// True for an entry of `databases`.
-    pub(crate) is_placed_database: bool,
+    is_placed_database: bool,
     /// The schedule of its dumps, if it has no `backup`.
-    pub(crate) schedule: Option<Schedule>,
-    pub(crate) adds_archive: bool,
+    schedule: Option<Schedule>,
+    adds_archive: bool,
+}
+
+impl DefaultBackup {
+    /// Returns the key `backup` of its entry.
+    pub(crate) fn key_in<'d>(&self, document: &'d mut Document) -> &'d mut Option<OrNone<Backup>> {
+        if self.is_placed_database {
+            &mut document.databases[self.name.as_str()].value.backup
+        } else {
+            &mut document.services[self.name.as_str()].value.backup
+        }
+    }
 }
 
 /// `topology` is the result for the `written` document, without these defaults.
@@ -58,18 +69,16 @@ fn needs_dump(topology: &Topology, id: ServiceId) -> bool {
 pub(super) fn add(written: &Document, defaults: Vec<DefaultBackup>) -> Document {
     let mut document = written.clone();
     let span = written.backup_storage().map_or_default(|section| section.to.span);
-    for DefaultBackup { name, is_placed_database, schedule, adds_archive } in defaults {
-        let backup = if is_placed_database {
-            &mut document.databases[name.as_str()].value.backup
-        } else {
-            &mut document.services[name.as_str()].value.backup
-        };
-        if let Some(schedule) = schedule {
+    for default in defaults {
+        let backup = default.key_in(&mut document);
+        if let Some(schedule) = default.schedule {
             let mut dumps = Backup::new(schedule);
             dumps.schedule.span = span;
             *backup = Some(OrNone::Set(Spanned::new(dumps, span)));
         }
-        if adds_archive && let Some(OrNone::Set(backup)) = backup {
+        if default.adds_archive
+            && let Some(OrNone::Set(backup)) = backup
+        {
             backup.value.archive = Some(Spanned::new(true, span));
         }
     }

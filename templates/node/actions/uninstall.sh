@@ -17,7 +17,8 @@ installed_here() {
 
 # A forgotten machine still has data, so it must not become more open. The old containers of a hand-back need their ports.
 stays_as_protection() { # TARGET
-    if [ "$ACTION" != uninstall ] || accepts firewall-removal; then return 1; fi
+    # Scripts pass --force without knowing about this.
+    if [ "$ACTION" != uninstall ] || FORCE='' accepts firewall-removal; then return 1; fi
     case $1 in
     "$ETC"/iptables/* | "$UNITS"/rancher-gen-firewall[.@]* | "$UNITS"/docker.service.d/*-firewall.conf) ;;
     "$APT_SETTINGS" | /etc/needrestart/conf.d/rancher-gen.conf) ;;
@@ -105,17 +106,18 @@ uninstall_all() {
     fi
 }
 
-# A machine that has left a running cluster must not keep its secrets. Without their password, the backups would be lost.
-erase_secrets() { # NAMES of the passwords of backups that other nodes have, with commas
-    local name lines=''
+# A machine that has left a running cluster must not keep the cluster's secrets. Its data or its backups can need the other ones.
+erase_secrets() { # NAMES that the remaining nodes have, with commas
+    local name kept='' lines=''
     if is_installed; then die "this node is still installed, so it needs its secrets"; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE"; fi
     [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, so none was erased:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
     for name in "${!SECRET_LINES[@]}"; do
-        if [[ $name != BACKUP_PASSWORD* || ,$1, == *,"$name",* ]]; then continue; fi
-        lines+=${SECRET_LINES[$name]}$'\n'
-        say "  note: $SECRETS_FILE keeps $name, because it can be the last copy"
+        # The remaining members trust the certificate of a former one.
+        if [[ ,$1, == *,"$name",* || $name == TLS_*_ON_* ]]; then continue; fi
+        kept+=" $name" lines+=${SECRET_LINES[$name]}$'\n'
     done
     replace_secrets "${lines%$'\n'}"
     remove_site_keys
+    if [ -n "$kept" ]; then say "  note: $SECRETS_FILE keeps the secrets that may exist nowhere else:$kept"; fi
 }

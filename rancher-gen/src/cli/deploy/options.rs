@@ -72,7 +72,7 @@ pub(in crate::cli) struct Args {
     /// code is still 1
     #[arg(long)]
     pub(super) rollback_on_failure: bool,
-    /// If a step fails, leave the new containers in place, for example to look at them
+    /// If a step fails, leave the new containers and configuration files in place, for example to look at them
     #[arg(long, conflicts_with = "rollback_on_failure", hide_short_help = true)]
     pub(super) no_rollback: bool,
     /// Install this many nodes at the same time, for example to start a new quorum on them. Default: one node

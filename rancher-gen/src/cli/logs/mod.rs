@@ -196,8 +196,9 @@ fn follow(
     checks: &HealthChecks,
 ) -> Result<(), String> {
     // The standard input ends with the connection. Without this, the reader would stay on the node.
+    // It is a pipeline, so it gets a process group.
     let script = format!(
-        "exec 3<&0; {{ {command}; }} & reader=$!; {{ cat <&3; kill $reader; }} >/dev/null 2>&1 & wait $reader"
+        "exec 3<&0; set -m; {{ {command}; }} </dev/null & reader=$!; set +m; {{ cat <&3; kill -- -$reader; }} >/dev/null 2>&1 & wait $reader"
     );
     let mut child = connection.attach(&instance.host, &script, Stdio::piped(), false)?;
     let lines = child

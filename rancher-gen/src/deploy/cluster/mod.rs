@@ -213,8 +213,19 @@ impl<'t> Cluster<'t> {
         work.check(&version.topology)?;
         let (report, _) = self.run(version, &Secrets::default(), &request, options, &confirm)?;
 
-        let is_undeployed =
-            report.plan.obstacles.iter().any(|obstacle| obstacle.refusal == Refusal::Undeployed);
+        let has = |report: &Report, refusal| {
+            report.plan.obstacles.iter().any(|obstacle| obstacle.refusal == refusal)
+        };
+        let is_undeployed = has(&report, Refusal::Undeployed);
+        // A reboot or a promotion can be urgent, so it does not wait for the first deployment after an upgrade.
+        if (is_undeployed || has(&report, Refusal::NodeFailed))
+            && let Ok(Some(running)) = version.as_deployed_by_0_1()
+        {
+            let (second, _) = self.run(&running, &Secrets::default(), &request, options, &confirm)?;
+            if !has(&second, Refusal::Undeployed) {
+                return Ok(second);
+            }
+        }
         // A deployment without the same nodes has left their jobs on others.
         if is_undeployed
             && report.plan.last_rollback.is_none()

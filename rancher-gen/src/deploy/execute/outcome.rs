@@ -84,13 +84,12 @@ impl Outcome {
             return false;
         }
 
-        // A stand-in can start in an earlier step than the installation of its node, so each planned image counts.
-        let users_of_data = users_of_data(topology);
-        let mut changes = self.schedule.effects().filter_map(StepEffect::installation);
-        !changes.any(|change| {
-            change.services.iter().filter(|service| may_bring_new_code(service)).any(|service| {
-                let name = topology.service_name_of(Some(change.node), &service.name);
-                topology.service_named(name).is_some_and(|id| users_of_data.contains(&id))
+        // A stand-in can start in an earlier step than the installation of its node, so each planned change counts.
+        let flows = FlowGraph::of(topology);
+        !self.schedule.effects().any(|effect| {
+            effect.services().iter().any(|change| {
+                let name = topology.service_name_of(effect.node(), &change.name);
+                topology.service_named(name).is_some_and(|id| may_change_data(topology, &flows, id, change))
             })
         })
     }
@@ -234,29 +233,27 @@ impl Session<'_> {
     }
 }
 
-/// A host process has no image that would tell its version.
-fn may_bring_new_code(service: &ServiceChange) -> bool {
-    let runs = !matches!(service.effect, Effect::Remove | Effect::RemoveJob | Effect::Reload);
-    runs && (service.new.is_none() || service.new != service.old || service.build.is_some())
-}
-
-/// Returns the services that store data, or connect to something that can store it for them.
-fn users_of_data(topology: &Topology) -> BTreeSet<ServiceId> {
-    let flows = FlowGraph::of(topology);
+/// A server can store its data in another way after a mere change of its settings. A client needs new code for that.
+fn may_change_data(topology: &Topology, flows: &FlowGraph, id: ServiceId, change: &ServiceChange) -> bool {
+    if matches!(change.effect, Effect::Remove | Effect::RemoveJob) {
+        return false;
+    }
     let stores = |id: ServiceId| {
         !stored_data(topology, id).is_empty() || !data_without_volume(topology, id).is_empty()
     };
-    let uses_data = |id: &ServiceId| {
-        let is_store = |server: FlowEndpoint| match server {
-            FlowEndpoint::Service(server) => stores(server),
-            _ => true,
-        };
-        // Only the container firewall proves that the declared connections are all of them.
-        let may_connect = !topology.confines(*id)
-            || flows.from(FlowEndpoint::Service(*id)).any(|flow| is_store(flow.server));
-        stores(*id) || may_connect
+    let may_store = |server: FlowEndpoint| match server {
+        FlowEndpoint::Service(server) => stores(server),
+        _ => true,
     };
-    topology.service_ids().filter(uses_data).collect()
+    // A host process has no image that would tell its version.
+    let has_new_code = match topology[id].process() {
+        Some(_) => change.effect != Effect::Reload,
+        None => change.new != change.old || change.build.is_some(),
+    };
+    // Only the container firewall proves that the declared connections are all of them.
+    let reaches_data =
+        || !topology.confines(id) || flows.from(FlowEndpoint::Service(id)).any(|flow| may_store(flow.server));
+    stores(id) || has_new_code && reaches_data()
 }
 
 /// Explains the refusals of PostgreSQL in the log of a container that has failed.

@@ -140,9 +140,7 @@ impl Version {
         let mut topology = environment::load_earlier(&record.topology, chosen)
             .map_err(|errors| Error::Topology(source(), errors))?;
         topology.set_environment(chosen.and_then(|name| name.parse().ok()));
-        if record.format >= FORMAT {
-            topology.confirm_container_firewall();
-        }
+        topology.confirm_container_firewall();
         if let Some(days) = least_keep {
             topology.keep_backups_at_least(days);
         }
@@ -152,9 +150,20 @@ impl Version {
         }
         let mut version = Self::new(topology, record.topology.clone(), templates)?;
         version.record.number = record.number;
-        version.record.format = record.format;
         version.record.builds.clone_from(&record.builds);
         Ok(version)
+    }
+
+    /// Renders the version with the defaults that its file had in rancher-gen 0.1. Returns `None` if they make no difference.
+    pub(in crate::deploy) fn as_deployed_by_0_1(&self) -> Result<Option<Self>, Error> {
+        let chosen = self.topology.environment.as_deref();
+        let topology = environment::migrated(&self.record.topology, chosen);
+        if topology == self.record.topology {
+            return Ok(None);
+        }
+        let record = Record { topology, ..self.record.clone() };
+        let no_file = |_: &str| Err(io::ErrorKind::NotFound.into());
+        Self::restore(&record, &[&record], chosen, None, no_file, &self.templates).map(Some)
     }
 
     /// Renders the version with the jobs of skipped nodes on their spare nodes. Returns `None` if no job moves.
@@ -197,20 +206,11 @@ impl Record {
     }
 
     /// Converts a record to the present format. `known` has the results for other records, because most nodes store the same texts.
-    ///
-    /// A text that cannot be edited stays. A node refuses it, if that would change its container firewall.
-    pub(in crate::deploy) fn migrate(
-        &mut self,
-        chosen: Option<&str>,
-        known: &mut HashMap<String, Option<String>>,
-    ) {
-        if self.format >= FORMAT {
-            return;
-        }
-        let migrated =
-            known.entry(self.topology.clone()).or_insert_with_key(|text| environment::migrated(text, chosen));
-        if let Some(text) = migrated {
-            self.topology.clone_from(text);
+    pub(in crate::deploy) fn migrate(&mut self, chosen: Option<&str>, known: &mut HashMap<String, String>) {
+        if self.format < FORMAT {
+            let text = std::mem::take(&mut self.topology);
+            self.topology
+                .clone_from(known.entry(text).or_insert_with_key(|text| environment::migrated(text, chosen)));
             self.format = FORMAT;
         }
     }

@@ -48,9 +48,13 @@ fn forms_of(sign: char) -> String {
     if sign.is_ascii_alphanumeric() {
         return sign.to_string();
     }
-    let mut bytes = String::new();
+    let mut encoded = String::new();
     for byte in sign.to_string().bytes() {
-        let _ = write!(bytes, r"(?i:%(?:25)?{byte:02x}|\\+(?:u00|x){byte:02x})");
+        let _ = write!(encoded, r"(?i:%(?:25)?{byte:02x}|\\+x{byte:02x})");
+    }
+    encoded.push('|');
+    for unit in sign.encode_utf16(&mut [0; 2]) {
+        let _ = write!(encoded, r"(?i:\\+u{unit:04x})");
     }
     let other = match sign {
         ' ' => r"|\+",
@@ -61,7 +65,7 @@ fn forms_of(sign: char) -> String {
         '/' => "|_",
         _ => "",
     };
-    format!(r"(?:{bytes}{other}|\\*\x{{{:x}}})", u32::from(sign))
+    format!(r"(?:{encoded}{other}|\\*\x{{{:x}}})", u32::from(sign))
 }
 
 #[test]

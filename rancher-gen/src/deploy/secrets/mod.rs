@@ -191,7 +191,7 @@ impl Secrets {
     }
 }
 
-fn used_by_nodes(topology: &Topology) -> BTreeSet<String> {
+pub(super) fn used_by_nodes(topology: &Topology) -> BTreeSet<String> {
     let names = topology.node_ids().flat_map(|node| compose::secrets(topology, node));
     names.map(|name| name.to_string()).collect()
 }

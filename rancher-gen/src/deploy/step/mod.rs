@@ -9,6 +9,7 @@ pub(super) mod copy_backup;
 pub(super) mod database;
 pub(super) mod drain;
 pub(super) mod drill;
+pub(super) mod erase_secrets;
 pub(super) mod gates;
 pub(super) mod install;
 pub(super) mod kubernetes;

@@ -69,7 +69,10 @@ impl Step for Restart {
     /// A container that has not restarted yet would read the new files after a crash or a reboot.
     fn give_up(&self, context: &StepContext<'_>) -> Vec<String> {
         // The files that a rollback replaces have failed before.
-        if self.cause != RestartCause::NewFiles || context.request.is_rollback() {
+        if self.cause != RestartCause::NewFiles
+            || context.request.is_rollback()
+            || context.options.no_rollback
+        {
             return Vec::new();
         }
         let host = context.host(self.node);

@@ -1,9 +1,6 @@
 //! Removes the services and their files from one machine. Its data, its firewall and its automatic updates stay.
 
-use std::collections::BTreeSet;
-
 use rancher_topology::Topology;
-use rancher_topology::topology::Backups;
 
 use super::drain::Drain;
 use super::{Effect, Errors, ServiceChange, Step, StepContext, StepEffect, service_text};
@@ -11,7 +8,7 @@ use crate::deploy::builds::Builds;
 use crate::deploy::report::Task;
 use crate::deploy::survey::{Machine, Survey};
 use crate::remote::Host;
-use crate::remote::protocol::installation::{EraseSecrets, Uninstall};
+use crate::remote::protocol::installation::Uninstall;
 use crate::remote::protocol::reports::CheckHealth;
 
 const ACTION: &str = "uninstall";
@@ -23,8 +20,8 @@ pub(in crate::deploy) struct UninstallNode {
 }
 
 enum Scope {
-    /// The other nodes take its clients, and have the secrets.
-    Node(Drain, EraseSecrets),
+    /// The other nodes take its clients.
+    Node(Drain),
     /// No node would take its clients, so it is not drained.
     Cluster,
 }
@@ -36,10 +33,7 @@ impl UninstallNode {
         machine: &Machine,
     ) -> Self {
         let drain = Drain::of_machine(topology, survey, &machine.host);
-        Self {
-            scope: Scope::Node(drain, EraseSecrets { spare_passwords: spare_passwords(topology, survey) }),
-            ..Self::with_its_cluster(machine)
-        }
+        Self { scope: Scope::Node(drain), ..Self::with_its_cluster(machine) }
     }
 
     pub(in crate::deploy) fn with_its_cluster(Machine { host, state, .. }: &Machine) -> Self {
@@ -54,33 +48,17 @@ impl UninstallNode {
     }
 }
 
-/// Returns the passwords of backups that a remaining node has, with the value from before this deployment.
-fn spare_passwords(topology: &Topology, survey: &Survey) -> Vec<String> {
-    let mut names = BTreeSet::new();
-    for backup in topology.all_backups() {
-        let name = backup.secret(Backups::PASSWORD);
-        let is_rotated =
-            survey.machines.iter().any(|machine| machine.pending.changed_secrets.contains(&name));
-        let mut holders = topology[backup.service].placement.iter().map(|node| survey.of(*node));
-        if !is_rotated && holders.any(|machine| machine.takes_part() && !machine.leaves()) {
-            names.insert(name);
-        }
-    }
-    names.into_iter().collect()
-}
-
 impl Step for UninstallNode {
     fn tasks(&self, _: &Topology, _: &Builds) -> Vec<Task> {
         let mut tasks = Vec::new();
-        if let Scope::Node(drain, _) = &self.scope {
+        if let Scope::Node(drain) = &self.scope {
             tasks.extend(drain.task());
         }
         let mut removals = service_text::describe(&self.services, "", &service_text::version_of);
         if !removals.is_empty() {
             removals.push_str("; ");
         }
-        let secrets = if matches!(self.scope, Scope::Node(..)) { "erases the secrets; " } else { "" };
-        let text = format!("leaves the cluster: {removals}{secrets}data stays");
+        let text = format!("leaves the cluster: {removals}data stays");
         tasks.push(Task::new(&self.host.name, ACTION, text).with_services(&self.services));
         tasks
     }
@@ -91,14 +69,11 @@ impl Step for UninstallNode {
 
     fn run(&self, context: &StepContext<'_>, number: usize) -> Result<(), Errors> {
         let host = &self.host;
-        if let Scope::Node(drain, _) = &self.scope {
+        if let Scope::Node(drain) = &self.scope {
             drain.run(context, number)?;
         }
         context.task(number, ACTION, &host.name, || {
             context.ask(host, &Uninstall)?;
-            if let Scope::Node(_, erase_secrets) = &self.scope {
-                context.ask(host, erase_secrets)?;
-            }
             // The command `uninstall` has no final check that could find the rest.
             if matches!(self.scope, Scope::Cluster) && context.ask(host, &CheckHealth)?.installed {
                 let remedy = "Deploy to it, and uninstall it again";

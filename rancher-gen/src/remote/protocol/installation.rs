@@ -233,8 +233,8 @@ impl NodeRequest for RestoreFiles {
 /// Erases the secrets of a machine that is uninstalled.
 #[derive(Debug)]
 pub(crate) struct EraseSecrets {
-    /// The passwords of backups that other nodes have. The machine keeps any other one.
-    pub(crate) spare_passwords: Vec<String>,
+    /// The secrets that other nodes have. The machine keeps any other one.
+    pub(crate) names: Vec<String>,
 }
 
 impl NodeRequest for EraseSecrets {
@@ -242,7 +242,7 @@ impl NodeRequest for EraseSecrets {
 
     fn invocation(&self) -> Invocation<'_> {
         // The comma keeps the operand from being empty.
-        Invocation::locked(&["--erase-secrets", &(self.spare_passwords.join(",") + ",")])
+        Invocation::locked(&["--erase-secrets", &(self.names.join(",") + ",")])
     }
 }
 

@@ -55,6 +55,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
 
     // Rancher needs the whole cluster, and the authority needs the proxies.
     kubernetes::apply_charts(&rollout, schedule);
+    removals::erase_secrets(input, schedule);
     certificates::order(input, schedule);
 
     rollout.describe(schedule);

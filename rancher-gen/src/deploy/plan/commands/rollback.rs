@@ -34,6 +34,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, rollback: &Rollback, s
     sites::open(input, &gated_proxies, schedule);
 
     kubernetes::apply_charts(&rollout, schedule);
+    removals::erase_secrets(input, schedule);
     certificates::order(input, schedule);
 
     rollout.describe(schedule);

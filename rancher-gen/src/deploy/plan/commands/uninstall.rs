@@ -43,7 +43,7 @@ pub(in crate::deploy::plan) fn plan(input: PlanInput<'_>, schedule: &mut Schedul
     }
     if schedule.plan.changes_nodes() {
         schedule.plan.warnings.push("the history of deployments is removed too".to_owned());
-        if input.options.accepts(Refusal::FirewallRemoval) || input.options.force {
+        if input.options.accepts(Refusal::FirewallRemoval) {
             schedule
                 .plan
                 .warnings
