@@ -3,7 +3,6 @@
 use std::error::Error;
 
 use rancher_topology::builder::{Entry, Program};
-use rancher_topology::document::ContainerFirewall;
 use rancher_topology::prelude::*;
 
 pub(crate) fn cluster() -> Result<Document, Box<dyn Error>> {

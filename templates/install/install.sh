@@ -118,7 +118,7 @@
 #   --logins WORK                `restrict` sshd to keys for two minutes, `confirm` that from a new connection, or `revert` it
 #   --restore-files NAMES        give containers the configuration files of the last healthy folder again, unless they have proven the
 #                                new ones
-#   --erase-secrets NAMES        after --uninstall, erase the secrets; of the passwords of backups, only the named ones
+#   --erase-secrets NAMES        after --uninstall, erase these secrets, and the keys of certificates
 #   --record                     store the records on standard input
 #   --revert                     bring back the earlier firewall instead of confirming the new one
 #

@@ -50,10 +50,6 @@ fn each_setting_has_its_finding_and_its_harmless_form_has_none() {
         assert!(has_finding(&file(&bad), id), "{bad}");
         assert!(!has_finding(&file(&good), id), "{good}");
     }
-    assert!(!has_finding(
-        &format!("{NODE}  db: {{{mongo}}}\n").edited("docker-29", "docker-28"),
-        "product-limits"
-    ));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, valu
 
 /// Unit settings with the systemd version that introduced them. Source: systemd's NEWS. 0 means older than on any
 /// supported system (CentOS 7 has 219).
-const SINCE: [(&str, &str, u16); 46] = [
+const SINCE: [(&str, &str, u16); 47] = [
     ("Unit", "Description", 0),
     ("Unit", "Documentation", 0),
     ("Unit", "Wants", 0),

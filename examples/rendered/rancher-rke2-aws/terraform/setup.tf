@@ -128,6 +128,18 @@ resource "aws_s3_bucket_lifecycle_configuration" "setup" {
       noncurrent_days = 90
     }
   }
+
+  # AWS bills the parts of an interrupted upload, although no listing shows them.
+  rule {
+    id     = "uploads"
+    status = "Enabled"
+
+    filter {}
+
+    abort_incomplete_multipart_upload {
+      days_after_initiation = 7
+    }
+  }
 }
 
 # A bundle is a script that writes a node's files into a folder. It is one object, so a node never reads half a version.

@@ -52,6 +52,16 @@
       ansible.builtin.fail: {msg: "{{ copied.stderr }}"}
       when: copied.rc != 0
 
+    - name: Check that no user needs a password for ssh
+      ansible.builtin.fail:
+        msg:
+          - "On {{ inventory_hostname }}, {{ inspected.result['password-users'] | join(', ') }} could no longer log in, because sshd would accept only keys. Nothing was changed."
+          - "Give them a key that works, or end /etc/ssh/sshd_config with the lines `Match User NAME` and `PasswordAuthentication yes`."
+      when: "'password-users' in inspected.result and uses_ssh"
+      vars: &connection
+        # Any other connection, such as a local one, proves nothing about ssh.
+        uses_ssh: "{{ ansible_connection | default('ssh') in ['ssh', 'smart', 'ansible.builtin.ssh'] }}"
+
     - name: Changes on this node
       ansible.builtin.debug: {msg: "{{ (copied.stdout_lines[:-1] if is_shown else notes) | map('regex_replace', '\\s+$', '') | join('\n') }}"}
       vars:
@@ -93,6 +103,30 @@
   any_errors_fatal: true
   vars_files: [vars.yaml]
   tasks:
+    # Without the confirmation, the passwords return after two minutes.
+    - name: Turn off the passwords of ssh
+      ansible.builtin.command: "{{ installer }} --logins restrict"
+      when: &restricts_logins "'restricts-logins' in inspected.result and uses_ssh"
+      vars: *connection
+
+    - name: Log in again
+      ansible.builtin.meta: reset_connection
+
+    - name: Keep that setting, because a key is enough
+      ansible.legacy.command: "{{ installer }} --logins confirm"
+      register: proven
+      ignore_unreachable: true
+      any_errors_fatal: false
+      when: *restricts_logins
+      vars: *connection
+
+    - name: Check that the login without a password has worked
+      ansible.builtin.fail:
+        msg:
+          - "{{ inventory_hostname }} does not let this machine in with a key. Its passwords return within two minutes, and no service was changed."
+          - Add your key there, or make `PasswordAuthentication yes` the first line of /etc/ssh/sshd_config.
+      when: proven is unreachable
+
     - name: Fetch the images and packages
       ansible.builtin.command: "{{ installer }} --pull"
       register: pulled

@@ -8,19 +8,21 @@ services:
     image: "documents-migrate"
     command: ["python", "manage.py", "migrate", "--noinput"]
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_migrate_96937e": {}
     environment:
       ALLOWED_HOSTS: "docs.example.com"
       SECRET_KEY: "${SECRET_KEY:?write it into /etc/rancher-gen/secrets.env}"
       DB_HOST: "db"
       DB_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
+    volumes:
+      - "/var/lib/rancher-gen/hosts/migrate.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
         "max-size": "10m"
         "max-file": "3"
     restart: "no"
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_migrate_96937e":
     external: true

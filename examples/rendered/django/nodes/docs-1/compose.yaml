@@ -1,7 +1,8 @@
 # Containers that the operator starts on docs-1. Rendered by rancher-gen from the topology documents. Do not edit.
 # rancher-gen-person.service starts this file. To list the containers, or to start them manually while the unit is stopped:
 #   docker compose -p rancher-gen-person ps
-#   docker network create --subnet 172.16.252.0/22 -o com.docker.network.bridge.name=br-ac10fc00-22 rancher-gen-172.16.252.0-22   # if rancher-gen-network@services.service has not created it
+#   docker network create --subnet=10.255.188.64/26 --gateway=10.255.188.65 --ip-range=10.255.188.96/27 --opt=com.docker.network.bridge.name=br-rg0affbc40 rancher-gen_web_02e4dc   # if rancher-gen-network@services.service has not created it
+#   docker network create --subnet=10.255.120.192/26 --gateway=10.255.120.193 --ip-range=10.255.120.224/27 --opt=com.docker.network.bridge.name=br-rg0aff78c0 rancher-gen_db_bcaee7   # if rancher-gen-network@services.service has not created it
 #   (set -a; . /etc/rancher-gen/secrets.env; /etc/rancher-gen/prepare.person.sh)
 #   (set -a; . /etc/rancher-gen/secrets.env; docker compose -p rancher-gen-person -f /etc/rancher-gen/compose.yaml up -d)
 name: "rancher-gen-person"
@@ -10,7 +11,7 @@ services:
     container_name: "web"
     image: "documents-web"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_web_02e4dc": {}
     ports:
       - "${RANCHER_GEN_PORT_21521:-21521}:8000"
     environment:
@@ -20,6 +21,7 @@ services:
       DB_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
     volumes:
       - "media:/app/media"
+      - "/var/lib/rancher-gen/hosts/web.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
@@ -30,7 +32,8 @@ services:
     container_name: "db"
     image: "postgres:17.6"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_db_bcaee7":
+        ipv4_address: "10.255.120.194"
     ports:
       - "5432:5432"
     environment:
@@ -38,18 +41,22 @@ services:
       POSTGRES_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
     volumes:
       - "db:/var/lib/postgresql/data"
+      - "/var/lib/rancher-gen/hosts/db.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
         "max-size": "10m"
         "max-file": "3"
+    shm_size: "256m"
     restart: "always"
 volumes:
   "db":
     external: true
   "media":
     external: true
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_web_02e4dc":
+    external: true
+  "rancher-gen_db_bcaee7":
     external: true

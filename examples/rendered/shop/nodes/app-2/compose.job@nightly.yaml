@@ -8,18 +8,20 @@ services:
     image: "registry.example.com/shop/app:1.0.0"
     command: ["/app/nightly"]
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_nightly_d21353": {}
     environment:
       DATABASE_URL: "postgres://shop:${RANCHER_GEN_URL_DB_PASSWORD:?use the commands at the top of this file}@10.70.1.21:5432/shop"
       REDIS_URL: "redis://10.70.1.21:6379/0"
       SECRET_KEY_BASE: "${SECRET_KEY_BASE:?write it into /etc/rancher-gen/secrets.env}"
+    volumes:
+      - "/var/lib/rancher-gen/hosts/nightly.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
         "max-size": "10m"
         "max-file": "3"
     restart: "no"
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_nightly_d21353":
     external: true

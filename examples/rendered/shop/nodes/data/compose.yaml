@@ -1,7 +1,8 @@
 # Containers that the operator starts on data. Rendered by rancher-gen from the topology shop. Do not edit.
 # rancher-gen-person.service starts this file. To list the containers, or to start them manually while the unit is stopped:
 #   docker compose -p rancher-gen-person ps
-#   docker network create --subnet 172.16.252.0/22 -o com.docker.network.bridge.name=br-ac10fc00-22 rancher-gen-172.16.252.0-22   # if rancher-gen-network@services.service has not created it
+#   docker network create --subnet=10.255.120.192/26 --gateway=10.255.120.193 --ip-range=10.255.120.224/27 --opt=com.docker.network.bridge.name=br-rg0aff78c0 rancher-gen_db_bcaee7   # if rancher-gen-network@services.service has not created it
+#   docker network create --subnet=10.255.221.0/26 --gateway=10.255.221.1 --ip-range=10.255.221.32/27 --opt=com.docker.network.bridge.name=br-rg0affdd00 rancher-gen_redis_f3e231   # if rancher-gen-network@services.service has not created it
 #   (set -a; . /etc/rancher-gen/secrets.env; /etc/rancher-gen/prepare.person.sh)
 #   (set -a; . /etc/rancher-gen/secrets.env; docker compose -p rancher-gen-person -f /etc/rancher-gen/compose.yaml up -d)
 name: "rancher-gen-person"
@@ -10,7 +11,8 @@ services:
     container_name: "db"
     image: "postgres:17.6"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_db_bcaee7":
+        ipv4_address: "10.255.120.194"
     ports:
       - "5432:5432"
     environment:
@@ -18,11 +20,13 @@ services:
       POSTGRES_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
     volumes:
       - "pgdata:/var/lib/postgresql/data"
+      - "/var/lib/rancher-gen/hosts/db.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
         "max-size": "10m"
         "max-file": "3"
+    shm_size: "256m"
     healthcheck:
       test: ["CMD", "pg_isready", "-h", "127.0.0.1", "-U", "shop"]
       interval: "5s"
@@ -34,11 +38,13 @@ services:
     image: "redis:8.2.1"
     command: ["redis-server", "--appendonly", "yes"]
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_redis_f3e231":
+        ipv4_address: "10.255.221.2"
     ports:
       - "6379:6379"
     volumes:
       - "redisdata:/data"
+      - "/var/lib/rancher-gen/hosts/redis.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
@@ -50,7 +56,9 @@ volumes:
     external: true
   "redisdata":
     external: true
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_db_bcaee7":
+    external: true
+  "rancher-gen_redis_f3e231":
     external: true

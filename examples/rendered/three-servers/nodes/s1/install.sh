@@ -15,7 +15,8 @@
 #   install.sh --job JOB         only run a job of this folder, unless its version has succeeded; install.sh does that first anyway
 #   install.sh --run JOB         run an installed job now, and wait for its end
 #   install.sh --stand-in NAME   start this folder's version of a container beside it, to serve until the next installation has ended
-#   install.sh --uninstall       stop the services of this node and remove the installed files; data stays
+#   install.sh --uninstall       stop the services of this node and remove the installed files; the data, the firewall and the
+#                                automatic updates stay
 #   install.sh --hand-back       uninstall, and start the containers again that `takes-over` has stopped
 #
 #   --dry-run                    print what would be done, and do nothing
@@ -115,6 +116,9 @@
 #   --maintain WORK              mark the node as `due` for a reboot, await its `jobs`, `upgrade` the system, `reboot=SECONDS`, check
 #                                that it is `rebooting`, `restart=NAME,NAME`, `look` at the health once, or `wait` for it
 #   --logins WORK                `restrict` sshd to keys for two minutes, `confirm` that from a new connection, or `revert` it
+#   --restore-files NAMES        give containers the configuration files of the last healthy folder again, unless they have proven the
+#                                new ones
+#   --erase-secrets NAMES        after --uninstall, erase these secrets, and the keys of certificates
 #   --record                     store the records on standard input
 #   --revert                     bring back the earlier firewall instead of confirming the new one
 #
@@ -143,8 +147,9 @@ NODE='' ADDRESSES='' MODES='' ENVIRONMENT='' SETS='' PROCESSES='' COMPOSE='' STA
 BUILT='' ENGINE='' ENGINE_REPOSITORY='' ENGINE_PACKAGES=() KERNEL_MODULES='' SELINUX_BOOLEANS='' TAKES_OVER='' NAMES=() PORTS=() MOUNTS=() NETWORKS=()
 # With a mesh, ADDRESSES is the address in the tunnel, and this one tells the machine from others.
 MACHINE_ADDRESS=''
-# The defaults of an edition.
-ALLOWS_ONLY_KEYS='' SYNCHRONISES_CLOCK=''
+# Set if administrators come over SSH, and so can prove that a key is enough.
+ALLOWS_ONLY_KEYS=''
+CONTAINER_FIREWALL_MODE='' ASSUMES_CONTAINER_FIREWALL=''
 # From kubernetes.conf. KUBERNETES is the name of its host process.
 KUBERNETES='' K8S_PROGRAM='' K8S_ROLE='' K8S_VERSION='' K8S_JOIN='' K8S_API='' K8S_ETCD='' K8S_CIS='' K8S_AIR_GAP='' K8S_REGISTRY=''
 K8S_CNI='' K8S_IDENTITY='' K8S_PEERS='' K8S_ENTRANCES='' K8S_FIXED=() K8S_CHECKSUMS=()
@@ -349,6 +354,8 @@ declare -A ACTIONS=(
     [load]='2 load_build changes'
     [maintain]='1 maintain changes'
     [logins]='1 logins_action changes'
+    [restore-files]='1 restore_files changes'
+    [erase-secrets]='1 erase_secrets changes'
     [record]='0 write_records changes'
     [revert]='0 revert_firewall changes'
 )
@@ -748,7 +755,60 @@ print_variable() { # NAME: prints a line of an environment file for the template
     printf '%s=%s\n' "$1" "$FILLED"
 }
 
-# Owns the reading of files with secrets, and the masking of their values in logs.
+# Owns the masking of secrets in the output of other programs. rancher-gen/src/deploy/secrets/mask.rs does the same for builds.
+
+# Appends a command for sed to `commands` of the caller. Programs encode different signs, so each sign can have any of its forms.
+add_mask() { # TEXT
+    local sign code hex forms pattern=''
+    # A very short text would garble the output.
+    if [ "${#1}" -lt 4 ]; then return; fi
+    while IFS= read -r -d '' -n 1 sign; do
+        if [[ $sign == [A-Za-z0-9] ]]; then pattern+=$sign && continue; fi
+        printf -v code %d "'$sign"
+        printf -v hex '[%x%X][%x%X]' "$((code >> 4 & 15))" "$((code >> 4 & 15))" "$((code & 15))" "$((code & 15))"
+        forms="%(25)?$hex|\\\\+(u00|x)$hex"
+        case $sign in
+        ' ') forms+='|\+' ;;
+        $'\t') forms+='|\\t' ;;
+        \') forms+="|'\\\\''|&#?[0-9a-z]+;" ;;
+        [\"\<\>\&]) forms+='|&#?[0-9a-z]+;' ;;
+        +) forms+='|-' ;;
+        /) forms+='|_' ;;
+        esac
+        # JSON can have the code of a whole character in place of its first byte, and nothing for the further ones.
+        if ((code & 128)); then
+            if ((code & 64)); then forms+='|(\\+u[0-9A-Fa-f]{4}){1,2}'; else forms+='|'; fi
+        fi
+        if [[ '.[\*^$+?(){}|/' == *"$sign"* ]]; then sign=\\$sign; fi
+        pattern+="(\\\\*$sign|$forms)"
+    done < <(printf %s "$1")
+    # The index puts longer texts first, because one value can contain another.
+    commands[(1 << 50) - (${#1} << 24) + ${#commands[@]}]="s/$pattern/***/g"
+}
+
+# The Base64 form depends on the number of bytes before the value, such as the user of an HTTP login.
+add_base64_masks() { # VALUE
+    local before encoded skipped
+    for before in '' x xx; do
+        encoded=$(printf %s "$before$1" | base64 -w0)
+        # The signs at both ends also have bits of the neighbours.
+        encoded=${encoded:0:(${#before} + ${#1}) * 8 / 6} skipped=$(((${#before} * 8 + 5) / 6))
+        add_mask "${encoded:skipped}"
+    done
+}
+
+# Copies standard input line by line, with *** for the values: as they are, and encoded for URLs, JSON, HTML, shells or Base64.
+mask_values() { # VALUES...
+    local LC_ALL=C value line commands=()
+    for value; do
+        while read -r line || [ -n "$line" ]; do add_mask "$line"; done < <(printf %s "$value")
+        if [[ ${#value} -ge 8 && $value != *$'\n'* ]]; then add_base64_masks "$value"; fi
+    done
+    # Other users could read a script in the arguments.
+    LC_ALL=C stdbuf -oL sed -E -f <(printf '%s\n' ${commands[@]+"${commands[@]}"})
+}
+
+# Owns the reading of files with secrets, and the values to mask in logs.
 # Shares: ENTRY_LINES ENTRY_NAMES SECRET_LINES SECRET_PROBLEMS SECRET_VALUES
 
 # By the name of a secret: its value, and a line that systemd and shells both read as this value.
@@ -859,10 +919,10 @@ read_secrets() { # FILE: a later entry of a name wins
     done <"$1"
 }
 
-# Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+# Copies standard input without the values of secrets, for the output of other programs.
 # If a secret cannot be read, it prints that error instead.
 without_secrets() {
-    local LC_ALL=C text value encoding part FILLED parts=()
+    local text part
     text=$(cat)
     if [ -z "$text" ]; then return; fi
     # An action such as a restart has had no other reason to read the secrets.
@@ -872,17 +932,7 @@ without_secrets() {
         echo "not shown, because the secrets to mask cannot be read: $part"
         return
     fi
-    for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
-        for encoding in url json shell ''; do
-            FILLED='' && encode "$encoding" "$value"
-            while IFS= read -r part || [ -n "$part" ]; do
-                # The index puts longer parts first, because one value can contain another.
-                if [ "${#part}" -ge 4 ]; then parts[(1 << 50) - (${#part} << 24) + ${#parts[@]}]=$part; fi
-            done < <(printf %s "$FILLED")
-        done
-    done
-    for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
-    printf '%s\n' "$text"
+    printf '%s\n' "$text" | mask_values ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}
 }
 
 # OpenSSL 3 reads all authorities of the system first, which takes five times as long as the rest.
@@ -3692,6 +3742,8 @@ has_empty_list() { has_list && [ ! -s "$ROOT$LIST" ]; }
 
 list_lines() { print_file "$ROOT$LIST"; }
 
+list_line_of() { list_lines | awk -v target="$1" 'substr($0, 67) == target'; } # TARGET
+
 listed_folders() { list_lines | grep '^folder '; }
 
 find_digest_of_list() { find_digest "$ROOT$LIST"; }
@@ -4461,6 +4513,8 @@ install_secrets() {
     if [ -z "$RESTORED_SECRETS" ]; then record_former_secrets; fi
     write_private "$SECRETS_FILE" "${MERGED_SECRETS%$'\n'}"
 }
+
+replace_secrets() { if [ -n "$1" ]; then write_private "$SECRETS_FILE" "$1"; else change rm -f "$SECRETS_FILE"; fi; } # LINES
 
 # A file for each secret that a deployment has begun to change, with its line from before. The end of a deployment removes them.
 EARLIER_SECRETS=$STATE/earlier-secrets
@@ -6155,13 +6209,13 @@ held_updates() {
 TIMESYNCD=/lib/systemd/systemd-timesyncd
 
 lacks_time_service() {
-    [ -n "$SYNCHRONISES_CLOCK" ] && [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
+    [ ! -e "$TIMESYNCD" ] && ! command -v chronyd ntpd openntpd >/dev/null && has_unsynchronised_clock
 }
 
 # timedatectl does not offer a masked service.
 has_stopped_time_service() {
     local answer
-    [ -n "$SYNCHRONISES_CLOCK" ] && has_unsynchronised_clock || return 1
+    has_unsynchronised_clock || return 1
     answer=$(timeout 5 timedatectl show -p CanNTP -p NTP 2>/dev/null)
     has_line "$answer" CanNTP=yes && has_line "$answer" NTP=no
 }
@@ -7904,7 +7958,7 @@ check_upkeep() {
     if ! has_automatic_updates; then check_replaced_files warn_of_restart; fi
 }
 
-# Without `ssh-keys-only`, passwords are the administrator's choice, unless the whole internet can try them.
+# With Systems Manager, passwords are the administrator's choice, unless the whole internet can try them.
 check_passwords() {
     local settings port place='' users ALLOWS_ONLY_KEYS
     command -v sshd >/dev/null || return 0
@@ -10332,11 +10386,27 @@ forget_former_connections() {
     change bash "$ETC/iptables/traffic.sh" forget "$former"
 }
 
+# The default is for new nodes. On a running one, it would replace each container, and block connections that nobody has declared yet.
+refuse_assumed_container_firewall() {
+    if [ -z "$ASSUMES_CONTAINER_FIREWALL" ] || ! live; then return; fi
+    if [ "$CONTAINER_FIREWALL_MODE" = off ]; then
+        if [ -z "${CONTAINERS[*]-}" ] || [ ! -e "$ETC/iptables/traffic.list" ]; then return; fi
+        die "the containers here would lose their firewall, because a pool has a Docker before 20.10. Nothing was changed. Update that \`engine\`, or write at the top of the topology file: container-firewall: off"
+    fi
+    if [ ! -e "$HERE/iptables/traffic.list" ] || [ -e "$ETC/iptables/traffic.list" ]; then return; fi
+    # A node can have had only containers that no firewall confines, such as those in the host's network.
+    case $(kept_setting CONTAINER_FIREWALL_MODE | tr -d "'") in enforce | report) return ;; esac
+    if [ -z "$INSTALLED_CONTAINERS" ] && ! takes_over_now; then return; fi
+    die "the containers here run without a firewall, and the topology file names no mode. Nothing was changed. Write one of these at its top:
+  container-firewall: report  # replaces each container once, and lists the connections that \`enforce\` would block
+  container-firewall: off     # keeps the containers as they are"
+}
+
 check_container_firewall() {
     local service entry destination lines=''
     if [ -z "$NEW_RULES" ] || [ ! -e "$HERE/iptables/traffic.list" ] || ! live; then return; fi
     if docker_uses_nftables; then
-        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or remove that key from the topology"
+        die "\`container-firewall\` needs Docker's firewall backend iptables, and nothing was changed. Remove \"firewall-backend\" from $DAEMON and from the options of dockerd, and reboot. Or write \`container-firewall: off\` into the topology"
     fi
     if [ "$(container_firewall_of "$ETC")/$(container_firewall_of "$HERE")" != report/enforce ]; then return; fi
     while IFS=$TAB read -r _ service entry destination; do
@@ -11620,6 +11690,7 @@ announce_installation() {
     if [ -n "$DIFF" ]; then show_differences; fi
     if live; then
         tell_ufw
+        tell_new_sandboxes
         tell_large_mtu
         announce_mode_change
     fi
@@ -11770,6 +11841,21 @@ announce_end() { # STARTS from before and after the change
     fi
 }
 
+# A process can fail long after its start, when it first writes to a folder that has become read-only.
+tell_new_sandboxes() {
+    local name unit
+    if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
+    for name in $PROCESSES; do
+        is_process "$name" && find_process_setting "$HERE" "$name" unit || continue
+        unit=$PROCESS_SETTING
+        if has_sandbox "$HERE/systemd/$unit" && ! has_sandbox "$UNITS/$unit"; then
+            say "  note: $name gets a sandbox: /etc and /usr become read-only except for its \`data\`, and its /tmp is private. \`privileged: true\` prevents that"
+        fi
+    done
+}
+
+has_sandbox() { grep -qsx ProtectSystem=full "$1" "$1".d/*.conf; } # UNIT-FILE
+
 # Containers write json-file logs by default. On a host whose Docker sends logs elsewhere, that can be unwanted.
 tell_log_driver() {
     local driver
@@ -11842,8 +11928,11 @@ prepare() {
     plan
     report_differences
     units_are_whole
+    refuse_assumed_container_firewall
     check_container_firewall
     if check_neighbours; then
+        # Only now is it known whether a take-over has containers to stop.
+        refuse_assumed_container_firewall
         check_ports
         needed
         provide_assets
@@ -12203,6 +12292,8 @@ prepare_acme() {
 remove_account_key() {
     if [ -e /etc/haproxy/acme/account.key ]; then run rm -f /etc/haproxy/acme/account.{key,map}; fi
 }
+
+remove_site_keys() { change rm -rf /etc/haproxy/acme; }
 
 acme_action() { # export-key|import-key|order
     local key
@@ -13246,6 +13337,31 @@ restart_all() {
     record_restarts
 }
 
+# After a failed deployment, a healthy container would read untested files at its next start.
+restore_files() { # NAMES with commas
+    local name path lines=() staged=() broken=''
+    was_healthy || return 0
+    choose_mode
+    find_outdated
+    for name in ${1//,/ }; do
+        if [[ " $OUTDATED " != *" $name "* ]]; then
+            if is_well "$name"; then continue; fi
+            broken+=" $name"
+        fi
+        while IFS=$TAB read -r _ _ path; do
+            if [ ! -e "$KEPT_FOLDER/$path" ] || [ ! -e "$ETC/$path" ] || cmp -s "$KEPT_FOLDER/$path" "$ETC/$path"; then continue; fi
+            staged+=("$KEPT_FOLDER/$path$TAB$ETC/$path") lines+=("$(digest "$KEPT_FOLDER/$path")  $ETC/$path")
+        done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
+    done
+    if [ -z "${staged[*]-}" ]; then return; fi
+    read_list
+    write_list "${LIST_LINES[@]}" "${lines[@]}" # never empty
+    stage_all "${staged[@]}"                    # never empty
+    put_staged "${staged[@]}"                   # never empty
+    for name in $broken; do attempt docker restart "$name"; done
+    report changed true
+}
+
 # Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
 run_due_jobs() {
     local name job node
@@ -13337,7 +13453,7 @@ run_now() { # JOB
 }
 
 # --- install.sh --logins ---------------------------------------------------------------------------------------------
-# Owns the order in which sshd is restricted to keys. Only a deployment does that, because it can prove a new login.
+# Owns the order in which sshd is restricted to keys. Only a deployment or the playbook does that, because they can prove a new login.
 
 LOGINS_TIMER=rancher-gen-logins
 
@@ -14069,7 +14185,7 @@ test_alert() {
 }
 
 # --- uninstalling ---------------------------------------------------------------------------------------------------
-# Owns the removal of units, containers, networks and files. Data stays.
+# Owns the removal of units, containers, networks and files. Data stays, and so do the firewall and the automatic updates.
 
 # Takes the node's name from what is installed, and refuses another node's folder.
 installed_here() {
@@ -14085,8 +14201,19 @@ installed_here() {
     fi
 }
 
+# A forgotten machine still has data, so it must not become more open. The old containers of a hand-back need their ports.
+stays_as_protection() { # TARGET
+    # Scripts pass --force without knowing about this.
+    if [ "$ACTION" != uninstall ] || FORCE='' accepts firewall-removal; then return 1; fi
+    case $1 in
+    "$ETC"/iptables/* | "$UNITS"/rancher-gen-firewall[.@]* | "$UNITS"/docker.service.d/*-firewall.conf) ;;
+    "$APT_SETTINGS" | /etc/needrestart/conf.d/rancher-gen.conf) ;;
+    *) return 1 ;;
+    esac
+}
+
 uninstall_all() {
-    local target kept=() folders=()
+    local target kept=() protections=() folders=()
     if ! has_list; then
         # A first deployment can have stopped after the exchange of the keys.
         leave_mesh
@@ -14105,7 +14232,9 @@ uninstall_all() {
     if live; then remove_copies_of_backups; fi
     retire_processes all
     # Targets first: they stop what they started.
-    for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do retire "$target"; done
+    for target in $(listed | units | grep '\.target$') $(listed | units | grep -v '\.target$'); do
+        stays_as_protection "$UNITS/$target" || retire "$target"
+    done
     if live && has_engine; then
         end_stand_ins
         forget_site_ports
@@ -14114,16 +14243,18 @@ uninstall_all() {
         remove_network
     fi
     leave_mesh
-    if live && [ -e "$FIREWALL" ]; then run bash "$FIREWALL" stop; fi
+    if live && [ -e "$FIREWALL" ] && ! stays_as_protection "$FIREWALL"; then run bash "$FIREWALL" stop; fi
     progress remove-files
     say "$NODE: files"
     while IFS= read -r target; do
         if [ "$target" = "$DAEMON" ] && [ -e "$ROOT$target" ] && ! ours "$target"; then continue; fi
-        if [ ! -e "$ROOT$target" ] || ours "$target" || ! refuses edited-files; then
+        if [ -e "$ROOT$target" ] && stays_as_protection "$target"; then
+            protections+=("$(list_line_of "$target")")
+        elif [ ! -e "$ROOT$target" ] || ours "$target" || ! refuses edited-files; then
             take_away "$target"
         else
             say "  keep $target: it was edited"
-            kept+=("$(list_lines | grep -F "  $target")")
+            kept+=("$(list_line_of "$target")")
         fi
     done < <(listed)
     if [ -n "$DRY" ]; then return; fi
@@ -14140,12 +14271,13 @@ uninstall_all() {
     remove_secret_files
     remove_certificates ''
     if [ -n "${kept[*]-}" ]; then
-        write_list "${kept[@]}" ${folders[@]+"${folders[@]}"} # never empty
+        write_list "${kept[@]}" ${protections[@]+"${protections[@]}"} ${folders[@]+"${folders[@]}"} # never empty
         forget_originals
         take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
         die "some files were edited and are still there; --accept edited-files removes them"
     fi
-    forget_list
+    # The list lets a later installation replace these files.
+    if [ -n "${protections[*]-}" ]; then write_list "${protections[@]}" ${folders[@]+"${folders[@]}"}; else forget_list; fi # never empty
     forget_originals
     if live; then forget_updates; fi
     # A hand-back that fails is run again from this folder.
@@ -14155,6 +14287,25 @@ uninstall_all() {
     fi
     take_away_folders "folder  $STATE" ${folders[@]+"${folders[@]}"}
     say "$NODE: done. Data stays, and so do files that we did not install, such as $SECRETS_FILE"
+    if [ -n "${protections[*]-}" ]; then
+        say "  the firewall and the automatic updates stay too. To remove them, run install.sh of a rendered folder with: --uninstall --accept firewall-removal"
+    fi
+}
+
+# A machine that has left a running cluster must not keep the cluster's secrets. Its data or its backups can need the other ones.
+erase_secrets() { # NAMES that the remaining nodes have, with commas
+    local name kept='' lines=''
+    if is_installed; then die "this node is still installed, so it needs its secrets"; fi
+    if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE"; fi
+    [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, so none was erased:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
+    for name in "${!SECRET_LINES[@]}"; do
+        # The remaining members trust the certificate of a former one.
+        if [[ ,$1, == *,"$name",* || $name == TLS_*_ON_* ]]; then continue; fi
+        kept+=" $name" lines+=${SECRET_LINES[$name]}$'\n'
+    done
+    replace_secrets "${lines%$'\n'}"
+    remove_site_keys
+    if [ -n "$kept" ]; then say "  note: $SECRETS_FILE keeps the secrets that may exist nowhere else:$kept"; fi
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

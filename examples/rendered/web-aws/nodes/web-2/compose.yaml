@@ -1,7 +1,7 @@
 # Containers that the operator starts on web-2. Rendered by rancher-gen from the topology links. Do not edit.
 # rancher-gen-person.service starts this file. To list the containers, or to start them manually while the unit is stopped:
 #   docker compose -p rancher-gen-person ps
-#   docker network create --subnet 172.16.252.0/22 -o com.docker.network.bridge.name=br-ac10fc00-22 rancher-gen-172.16.252.0-22   # if rancher-gen-network@services.service has not created it
+#   docker network create --subnet=10.255.11.192/26 --gateway=10.255.11.193 --ip-range=10.255.11.224/27 --opt=com.docker.network.bridge.name=br-rg0aff0bc0 rancher-gen_nginx_6a8711   # if rancher-gen-network@services.service has not created it
 #   docker compose -p rancher-gen-person -f /etc/rancher-gen/compose.yaml up -d
 name: "rancher-gen-person"
 services:
@@ -9,18 +9,20 @@ services:
     container_name: "nginx"
     image: "nginx:1.30.4"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_nginx_6a8711":
+        ipv4_address: "10.255.11.194"
     ports:
       - "8080:8080"
     volumes:
       - "/etc/rancher-gen/files/nginx/etc/nginx/conf.d/default.conf:/etc/nginx/conf.d/default.conf:ro"
+      - "/var/lib/rancher-gen/hosts/nginx.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
         "max-size": "10m"
         "max-file": "3"
     restart: "always"
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_nginx_6a8711":
     external: true

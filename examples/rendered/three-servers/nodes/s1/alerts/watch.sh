@@ -58,7 +58,60 @@ insert_secrets() {
     done
 }
 
-# Owns the reading of files with secrets, and the masking of their values in logs.
+# Owns the masking of secrets in the output of other programs. rancher-gen/src/deploy/secrets/mask.rs does the same for builds.
+
+# Appends a command for sed to `commands` of the caller. Programs encode different signs, so each sign can have any of its forms.
+add_mask() { # TEXT
+    local sign code hex forms pattern=''
+    # A very short text would garble the output.
+    if [ "${#1}" -lt 4 ]; then return; fi
+    while IFS= read -r -d '' -n 1 sign; do
+        if [[ $sign == [A-Za-z0-9] ]]; then pattern+=$sign && continue; fi
+        printf -v code %d "'$sign"
+        printf -v hex '[%x%X][%x%X]' "$((code >> 4 & 15))" "$((code >> 4 & 15))" "$((code & 15))" "$((code & 15))"
+        forms="%(25)?$hex|\\\\+(u00|x)$hex"
+        case $sign in
+        ' ') forms+='|\+' ;;
+        $'\t') forms+='|\\t' ;;
+        \') forms+="|'\\\\''|&#?[0-9a-z]+;" ;;
+        [\"\<\>\&]) forms+='|&#?[0-9a-z]+;' ;;
+        +) forms+='|-' ;;
+        /) forms+='|_' ;;
+        esac
+        # JSON can have the code of a whole character in place of its first byte, and nothing for the further ones.
+        if ((code & 128)); then
+            if ((code & 64)); then forms+='|(\\+u[0-9A-Fa-f]{4}){1,2}'; else forms+='|'; fi
+        fi
+        if [[ '.[\*^$+?(){}|/' == *"$sign"* ]]; then sign=\\$sign; fi
+        pattern+="(\\\\*$sign|$forms)"
+    done < <(printf %s "$1")
+    # The index puts longer texts first, because one value can contain another.
+    commands[(1 << 50) - (${#1} << 24) + ${#commands[@]}]="s/$pattern/***/g"
+}
+
+# The Base64 form depends on the number of bytes before the value, such as the user of an HTTP login.
+add_base64_masks() { # VALUE
+    local before encoded skipped
+    for before in '' x xx; do
+        encoded=$(printf %s "$before$1" | base64 -w0)
+        # The signs at both ends also have bits of the neighbours.
+        encoded=${encoded:0:(${#before} + ${#1}) * 8 / 6} skipped=$(((${#before} * 8 + 5) / 6))
+        add_mask "${encoded:skipped}"
+    done
+}
+
+# Copies standard input line by line, with *** for the values: as they are, and encoded for URLs, JSON, HTML, shells or Base64.
+mask_values() { # VALUES...
+    local LC_ALL=C value line commands=()
+    for value; do
+        while read -r line || [ -n "$line" ]; do add_mask "$line"; done < <(printf %s "$value")
+        if [[ ${#value} -ge 8 && $value != *$'\n'* ]]; then add_base64_masks "$value"; fi
+    done
+    # Other users could read a script in the arguments.
+    LC_ALL=C stdbuf -oL sed -E -f <(printf '%s\n' ${commands[@]+"${commands[@]}"})
+}
+
+# Owns the reading of files with secrets, and the values to mask in logs.
 # Shares: ENTRY_LINES ENTRY_NAMES SECRET_LINES SECRET_PROBLEMS SECRET_VALUES
 
 # By the name of a secret: its value, and a line that systemd and shells both read as this value.
@@ -169,10 +222,10 @@ read_secrets() { # FILE: a later entry of a name wins
     done <"$1"
 }
 
-# Copies standard input without the values of secrets, for the output of other programs. Very short values would garble it.
+# Copies standard input without the values of secrets, for the output of other programs.
 # If a secret cannot be read, it prints that error instead.
 without_secrets() {
-    local LC_ALL=C text value encoding part FILLED parts=()
+    local text part
     text=$(cat)
     if [ -z "$text" ]; then return; fi
     # An action such as a restart has had no other reason to read the secrets.
@@ -182,17 +235,7 @@ without_secrets() {
         echo "not shown, because the secrets to mask cannot be read: $part"
         return
     fi
-    for value in ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}; do
-        for encoding in url json shell ''; do
-            FILLED='' && encode "$encoding" "$value"
-            while IFS= read -r part || [ -n "$part" ]; do
-                # The index puts longer parts first, because one value can contain another.
-                if [ "${#part}" -ge 4 ]; then parts[(1 << 50) - (${#part} << 24) + ${#parts[@]}]=$part; fi
-            done < <(printf %s "$FILLED")
-        done
-    done
-    for part in ${parts[@]+"${parts[@]}"}; do text=${text//"$part"/***}; done
-    printf '%s\n' "$text"
+    printf '%s\n' "$text" | mask_values ${ALL_VALUES[@]+"${ALL_VALUES[@]}"}
 }
 
 # --- notes ------------------------------------------------------------------------------------------------------------

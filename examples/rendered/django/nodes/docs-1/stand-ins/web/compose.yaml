@@ -6,7 +6,7 @@ services:
     container_name: "rancher-gen-stand-in.web"
     image: "${RANCHER_GEN_STAND_IN_IMAGE}"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_web_02e4dc": {}
     ports:
       - "${RANCHER_GEN_STAND_IN_HOST}:8000"
     environment:
@@ -16,6 +16,7 @@ services:
       DB_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
     volumes:
       - "media:/app/media"
+      - "/var/lib/rancher-gen/hosts/web.e3b0c4:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
@@ -25,7 +26,7 @@ services:
 volumes:
   "media":
     external: true
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_web_02e4dc":
     external: true

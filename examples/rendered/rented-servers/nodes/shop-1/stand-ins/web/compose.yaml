@@ -6,12 +6,14 @@ services:
     container_name: "rancher-gen-stand-in.web"
     image: "${RANCHER_GEN_STAND_IN_IMAGE}"
     networks:
-      - "rancher-gen-172.16.252.0-22"
+      "rancher-gen_web_02e4dc": {}
     ports:
       - "${RANCHER_GEN_STAND_IN_HOST}:3000"
     environment:
       PGHOST: "db"
       PGPASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
+    volumes:
+      - "/var/lib/rancher-gen/hosts/web.2a8896:/etc/hosts:ro"
     logging:
       driver: "json-file"
       options:
@@ -19,7 +21,7 @@ services:
         "max-file": "3"
     extra_hosts: ["db:10.0.0.4"]
     restart: "no"
-# The network that the services of this node share. rancher-gen-network@services.service creates it.
+# rancher-gen-network@services.service creates the networks whose names start with rancher-gen.
 networks:
-  "rancher-gen-172.16.252.0-22":
+  "rancher-gen_web_02e4dc":
     external: true

@@ -11,6 +11,7 @@ services:
       POSTGRES_PASSWORD: "${DB_PASSWORD:?write it into /etc/rancher-gen/secrets.env}"
     volumes:
       - "pgdata.rancher-gen-scratch:/var/lib/postgresql/data"
+    shm_size: "256m"
     oom_score_adj: 1000
     restart: "no"
 volumes:

@@ -46,6 +46,59 @@ with socket.socket(socket.AF_UNIX) as s:
     fi <<<"$1"
 }
 
+# Owns the masking of secrets in the output of other programs. rancher-gen/src/deploy/secrets/mask.rs does the same for builds.
+
+# Appends a command for sed to `commands` of the caller. Programs encode different signs, so each sign can have any of its forms.
+add_mask() { # TEXT
+    local sign code hex forms pattern=''
+    # A very short text would garble the output.
+    if [ "${#1}" -lt 4 ]; then return; fi
+    while IFS= read -r -d '' -n 1 sign; do
+        if [[ $sign == [A-Za-z0-9] ]]; then pattern+=$sign && continue; fi
+        printf -v code %d "'$sign"
+        printf -v hex '[%x%X][%x%X]' "$((code >> 4 & 15))" "$((code >> 4 & 15))" "$((code & 15))" "$((code & 15))"
+        forms="%(25)?$hex|\\\\+(u00|x)$hex"
+        case $sign in
+        ' ') forms+='|\+' ;;
+        $'\t') forms+='|\\t' ;;
+        \') forms+="|'\\\\''|&#?[0-9a-z]+;" ;;
+        [\"\<\>\&]) forms+='|&#?[0-9a-z]+;' ;;
+        +) forms+='|-' ;;
+        /) forms+='|_' ;;
+        esac
+        # JSON can have the code of a whole character in place of its first byte, and nothing for the further ones.
+        if ((code & 128)); then
+            if ((code & 64)); then forms+='|(\\+u[0-9A-Fa-f]{4}){1,2}'; else forms+='|'; fi
+        fi
+        if [[ '.[\*^$+?(){}|/' == *"$sign"* ]]; then sign=\\$sign; fi
+        pattern+="(\\\\*$sign|$forms)"
+    done < <(printf %s "$1")
+    # The index puts longer texts first, because one value can contain another.
+    commands[(1 << 50) - (${#1} << 24) + ${#commands[@]}]="s/$pattern/***/g"
+}
+
+# The Base64 form depends on the number of bytes before the value, such as the user of an HTTP login.
+add_base64_masks() { # VALUE
+    local before encoded skipped
+    for before in '' x xx; do
+        encoded=$(printf %s "$before$1" | base64 -w0)
+        # The signs at both ends also have bits of the neighbours.
+        encoded=${encoded:0:(${#before} + ${#1}) * 8 / 6} skipped=$(((${#before} * 8 + 5) / 6))
+        add_mask "${encoded:skipped}"
+    done
+}
+
+# Copies standard input line by line, with *** for the values: as they are, and encoded for URLs, JSON, HTML, shells or Base64.
+mask_values() { # VALUES...
+    local LC_ALL=C value line commands=()
+    for value; do
+        while read -r line || [ -n "$line" ]; do add_mask "$line"; done < <(printf %s "$value")
+        if [[ ${#value} -ge 8 && $value != *$'\n'* ]]; then add_base64_masks "$value"; fi
+    done
+    # Other users could read a script in the arguments.
+    LC_ALL=C stdbuf -oL sed -E -f <(printf '%s\n' ${commands[@]+"${commands[@]}"})
+}
+
 die() {
     echo "acme.sh: $*" >&2
     exit 1
@@ -327,20 +380,13 @@ prove_by_dns() { # NAME
 
 # A provider's error can quote its request. A value is encoded in the query of a URL, and can be a list of several tokens.
 without_secrets() { # TEXT
-    local text entry part parts words=()
-    # The queries come first, because a part of a secret can be the scheme of their URL.
-    text=$(sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$1")
+    local entry parts values=()
     for entry in "${DNS_SECRETS[@]}"; do
         IFS=$' \t\r\n,:"' read -rd '' -a parts <<<"${entry#*=}"
-        for part in "${entry#*=}" "${parts[@]}"; do
-            if [ "${#part}" -ge 4 ]; then words+=("${#part} $part"); fi
-        done
+        values+=("${entry#*=}" "${parts[@]}")
     done
-    # The longest comes first, because a user's name can be a part of the password.
-    while IFS= read -rd '' part; do
-        if [ -n "$part" ]; then text=${text//"${part#* }"/***}; fi
-    done < <(printf '%s\0' "${words[@]}" | sort -zrn)
-    echo "$text"
+    # The queries come first, because a part of a secret can be the scheme of their URL.
+    sed -E 's|(https?://[^ ?"]*\?)[^ "]*|\1***|g' <<<"$1" | mask_values "${values[@]}"
 }
 
 # The authority can have another way to the proxies than this node, so the test must not let a certificate expire.

@@ -7,3 +7,4 @@ tls-san: ["api.rancher-vpc.internal"]
 cluster-cidr: ["10.42.0.0/16"]
 service-cidr: ["10.43.0.0/16"]
 cluster-dns: ["10.43.0.10"]
+secrets-encryption: true

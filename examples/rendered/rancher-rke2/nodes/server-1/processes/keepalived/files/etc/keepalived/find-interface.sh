@@ -1,0 +1,1 @@
+../../../../../../../../patroni/nodes/lb-1/processes/keepalived/files/etc/keepalived/find-interface.sh

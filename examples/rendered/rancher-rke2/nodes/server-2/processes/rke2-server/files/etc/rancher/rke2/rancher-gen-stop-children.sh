@@ -1,0 +1,1 @@
+../../../../../../../agent-1/processes/rke2-agent/files/etc/rancher/rke2/rancher-gen-stop-children.sh

@@ -1,0 +1,1 @@
+../../../../init/nodes/web-1/iptables/traffic.sh
