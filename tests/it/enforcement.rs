@@ -135,7 +135,7 @@ fn the_matrix_by_service_has_the_undeclared_connections_too() {
     ] {
         assert!(rows.iter().any(|found| found == row), "{row}: {rows:#?}");
     }
-    let rows = by_service(&THREE_SERVERS.edited("container-firewall: enforce\n", ""));
+    let rows = by_service(&format!("container-firewall: off\n{THREE_SERVERS}"));
     let is_of_web =
         |row: &&String| row.contains("web") && row.ends_with(",db,[15432/tcp],db-proxy:5432,true]");
     assert!(rows.iter().any(|row| is_of_web(&row)), "{rows:#?}");

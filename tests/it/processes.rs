@@ -65,7 +65,7 @@ fn a_pool_without_an_engine_gets_nothing_of_docker() {
         let all = rendered(&text);
         assert_eq!(all.notes.iter().find(|note| note.contains("container") || note.contains("Docker")), None);
         for (path, file) in all.tree.iter() {
-            let is_shared = ["ansible/", "install.sh", "firewall.sh", "guard.sh"]
+            let is_shared = ["ansible/", "install.sh", "firewall.sh", "guard.sh", "needrestart.conf"]
                 .iter()
                 .any(|name| path.as_str().contains(name));
             let whole = format!("{path}\n{}", file.contents).to_lowercase();

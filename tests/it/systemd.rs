@@ -5,7 +5,7 @@ use crate::support::fixtures::systemd::{modern, settings, two_owners, unit, valu
 
 /// Unit settings with the systemd version that introduced them. Source: systemd's NEWS. 0 means older than on any
 /// supported system (CentOS 7 has 219).
-const SINCE: [(&str, &str, u16); 47] = [
+const SINCE: [(&str, &str, u16); 54] = [
     ("Unit", "Description", 0),
     ("Unit", "Documentation", 0),
     ("Unit", "Wants", 0),
@@ -37,6 +37,13 @@ const SINCE: [(&str, &str, u16); 47] = [
     ("Service", "PrivateTmp", 0),
     ("Service", "NoNewPrivileges", 187),
     ("Service", "RestrictAddressFamilies", 211),
+    ("Service", "CapabilityBoundingSet", 0),
+    ("Service", "SystemCallFilter", 187),
+    ("Service", "SystemCallErrorNumber", 209),
+    ("Service", "RestrictRealtime", 231),
+    ("Service", "ProtectKernelModules", 232),
+    ("Service", "ProtectKernelTunables", 232),
+    ("Service", "RestrictNamespaces", 233),
     ("Service", "ProtectHome", 214),
     ("Service", "ProtectSystem", 214),
     ("Service", "PrivateUsers", 232),

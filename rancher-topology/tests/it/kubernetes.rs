@@ -105,7 +105,7 @@ fn the_ports_follow_the_plug_in_and_the_datastore() {
 #[test]
 fn the_usual_variants_have_no_findings() {
     for edits in [
-        "profile: cis && names: [K8s.example.com, 192.0.2.7] && snapshots: {every: 30m, keep: 48, bucket: copies}",
+        "profile: cis && names: [K8s.example.com, 192.0.2.7] && snapshots: {every: 30m, keep: 48, bucket: copies} && allow: => x-allow:",
         "ingress: 10.60.1.101",
         "server-config: {disable: [rke2-metrics-server, rke2-snapshot-controller]}",
         "ingress: 10.60.1.101 && endpoints: => endpoints:\n  public: {addresses: internet, traffic-to: rancher}",

@@ -31,7 +31,7 @@ fn plan_prints_the_steps_that_an_edit_needs() {
         (&[("cache", "locks")], "/update.py", "HOST_OF_LOCKS"),
         (&[("count: 2", "count: 3")], "firewalls block web-3", "STOP"),
         (&[("10.50.2.11", "10.50.2.12")], "block web-2, so they open first", "restarts"),
-        (&[("count: 3", "count: 4")], "restarts nginx", "block"),
+        (&[("count: 3", "count: 4")], "nginx for new files", "block"),
     ] {
         let plan = project.compare(&["plan"], &old, &edited(&old, edits));
         assert!(plan.contains(present) && !plan.contains(absent), "{edits:?}\n{plan}");

@@ -216,7 +216,7 @@ fn a_clone_in_another_thread_has_the_same_nodes() {
 fn a_failed_release_is_undone_unless_it_can_have_changed_data() {
     let stopping = SITE.edited("'app:1'", "'app:TAG', update: stop-first");
     let with_store =
-        "  store: {image: 'store:1', placement: a, listen: 80, volumes: 'rows:/data', backup: none}\n";
+        "  store: {image: 'store:1', placement: a, listen: 7000, volumes: 'rows:/data', backup: none}\n";
     let keeping = Options { no_rollback: true, ..Options::default() };
     for (text, options, is_undone) in [
         (stopping.clone(), Options::default(), true),

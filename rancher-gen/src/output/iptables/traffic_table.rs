@@ -5,6 +5,7 @@
 use std::fmt::Write as _;
 
 use ipnet::{IpNet, Ipv4Net};
+use itertools::Itertools as _;
 use rancher_topology::policy::containers::{
     AddressClasses, ContainerDestination, addresses_of_node, container_rules,
 };
@@ -77,7 +78,8 @@ fn rows_of_cluster(topology: &Topology, classes: &AddressClasses) -> String {
             let _ = writeln!(table, "{kind} {network}");
         }
     }
-    for node in topology.node_ids() {
+    // Another order of the hosts in the file must not reload the firewalls.
+    for node in topology.node_ids().sorted_by_key(|node| &topology[*node].name) {
         for address in addresses_of_node(topology, node) {
             let _ =
                 writeln!(table, "node {address} {} {}", topology[node].name, topology.pool_of(node).endpoint);

@@ -42,7 +42,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let Some(cluster) = &cx.topology.kubernetes else { return };
     if cluster.distribution == Distribution::K3s && cluster.server_config.iter().all(|(key, _)| key != KEY) {
         findings.push(
-            LINT.finding("K3s would store its secrets in plain text", cluster.span)
+            LINT.finding("the secrets of K3s would be stored in plain text", cluster.span)
                 .why("each snapshot then has them in readable form")
                 .help(format!(
                     "for a new cluster, write `server-config: {{{KEY}: true}}`. For a running one, write `false` until you \
