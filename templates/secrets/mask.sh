@@ -2,15 +2,15 @@
 
 # Appends a command for sed to `commands` of the caller. Programs encode different signs, so each sign can have any of its forms.
 add_mask() { # TEXT
-    local sign code hex forms pattern=''
+    local byte code hex forms pattern=''
     # A very short text would garble the output.
     if [ "${#1}" -lt 4 ]; then return; fi
-    while IFS= read -r -d '' -n 1 sign; do
-        if [[ $sign == [A-Za-z0-9] ]]; then pattern+=$sign && continue; fi
-        printf -v code %d "'$sign"
+    while IFS= read -r -d '' -n 1 byte; do
+        if [[ $byte == [A-Za-z0-9] ]]; then pattern+=$byte && continue; fi
+        printf -v code %d "'$byte"
         printf -v hex '[%x%X][%x%X]' "$((code >> 4 & 15))" "$((code >> 4 & 15))" "$((code & 15))" "$((code & 15))"
         forms="%(25)?$hex|\\\\+(u00|x)$hex"
-        case $sign in
+        case $byte in
         ' ') forms+='|\+' ;;
         $'\t') forms+='|\\t' ;;
         \') forms+="|'\\\\''|&#?[0-9a-z]+;" ;;
@@ -22,8 +22,8 @@ add_mask() { # TEXT
         if ((code & 128)); then
             if ((code & 64)); then forms+='|(\\+u[0-9A-Fa-f]{4}){1,2}'; else forms+='|'; fi
         fi
-        if [[ '.[\*^$+?(){}|/' == *"$sign"* ]]; then sign=\\$sign; fi
-        pattern+="(\\\\*$sign|$forms)"
+        if [[ '.[\*^$+?(){}|/' == *"$byte"* ]]; then byte=\\$byte; fi
+        pattern+="(\\\\*$byte|$forms)"
     done < <(printf %s "$1")
     # The index puts longer texts first, because one value can contain another.
     commands[(1 << 50) - (${#1} << 24) + ${#commands[@]}]="s/$pattern/***/g"

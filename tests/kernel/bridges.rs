@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::support::cli::rancher_gen;
 use crate::support::engine::Engine;
-use crate::support::examples::rendered;
+use crate::support::examples::rendered_with_firewall_off;
 use crate::support::fixtures::containers::{TWO_PROJECTS, with};
 use crate::support::tools::run;
 
@@ -13,7 +13,7 @@ fn two_projects_share_a_node_and_each_finds_its_own_db() {
     let engine = Engine::new();
     engine.image("lab/app:1", false);
     engine.docker(&["network", "create", "edge"]);
-    let tree = rendered(TWO_PROJECTS).tree;
+    let tree = rendered_with_firewall_off(TWO_PROJECTS).tree;
     engine.create_network(&tree, "n");
     let etc = engine.install(&tree, "n");
     let shell = |script: &str| run(engine.command("bash").current_dir(&etc).args(["-ec", script]));
@@ -77,7 +77,7 @@ services:
   timed: {<<: *app, health: {probe: image, unhealthy: 7}}
   quiet: {<<: *app, health: none, after: db}
   plain: {<<: *app, image: 'plain:1', command: /busybox sleep 600, health: image}";
-    let etc = engine.install(&rendered(&with("20.10.24", services)).tree, "n-1");
+    let etc = engine.install(&rendered_with_firewall_off(&with("20.10.24", services)).tree, "n-1");
     let shell = |script: &str| run(engine.command("bash").current_dir(&etc).args(["-ec", script]));
     shell("shellcheck health.sh; docker compose up -d db timed plain");
     assert!(shell("! bash health.sh db 2>&1").contains("its command exits with 1"));

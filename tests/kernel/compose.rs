@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::support::engine::Engine;
-use crate::support::examples::rendered;
+use crate::support::examples::rendered_with_firewall_off;
 use crate::support::fixtures::compose::SHOP;
 
 /// Starts a compose file as its unit does.
@@ -22,7 +22,7 @@ fn containers_of_two_compose_files_find_each_other_by_name() {
     engine.docker(&["commit", "--change", "VOLUME /data", "changed", "shop"]);
     engine.docker(&["rm", "changed"]);
     let install = |network: &str| {
-        let tree = rendered(&SHOP.replace("NETWORK", network)).tree;
+        let tree = rendered_with_firewall_off(&SHOP.replace("NETWORK", network)).tree;
         engine.create_network(&tree, "box");
         (engine.install(&tree, "box"), tree)
     };

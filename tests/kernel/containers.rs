@@ -8,7 +8,7 @@ use crate::support::cli::rancher_gen;
 use crate::support::compose::yaml;
 use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
-use crate::support::examples::{file, rendered};
+use crate::support::examples::{file, rendered_with_firewall_off};
 use crate::support::fixtures::containers::app;
 use crate::support::registry::{CONFIGURE, PASSWORD, push};
 use crate::support::tools::{installed, program, run};
@@ -64,7 +64,7 @@ fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)
     engine.image("lab/app:1", false);
     for &(version, compose, schema, more) in cases {
         let text = app(version, &format!("{OPTIONS}, {more}"));
-        let tree = rendered(&text).tree;
+        let tree = rendered_with_firewall_off(&text).tree;
         yaml(&[file(&tree, "nodes/n-1/compose.yaml")], schema);
         let etc = engine.install(&tree, "n-1");
         let shell = |script: &str| shell(&engine, &etc, script);
@@ -117,7 +117,7 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
     engine.image("127.0.0.1:5000/app:1", false);
     let text = app("29", "image: '127.0.0.1:5000/app:1'")
         + "registries: {'127.0.0.1:5000': {user: deploy, password: {secret: KEY}}}";
-    let etc = engine.install(&rendered(&text).tree, "n-1");
+    let etc = engine.install(&rendered_with_firewall_off(&text).tree, "n-1");
     let shell = |script: &str| shell(&engine, &etc, script);
     shell(CONFIGURE);
     let mut serve = engine.network.command(installed("registry/usr/bin/docker-registry").to_str().unwrap());
@@ -131,7 +131,7 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
     let pull = "bash prepare.person.sh; docker rmi 127.0.0.1:5000/app:1; ! docker pull 127.0.0.1:5000/app:1";
     shell(pull);
 
-    let tree = rendered(&text.edited("user: deploy", "user: {secret: ROBOT}")).tree;
+    let tree = rendered_with_firewall_off(&text.edited("user: deploy", "user: {secret: ROBOT}")).tree;
     fs::write(etc.join("prepare.person.sh"), file(&tree, "nodes/n-1/prepare.person.sh")).unwrap();
     assert!(shell("! bash prepare.person.sh 2>&1").contains("the secret ROBOT has no value"));
     let refusal = shell("! ROBOT=mallory bash prepare.person.sh 2>&1");
@@ -143,7 +143,8 @@ fn private_images_are_pulled_with_a_secret_or_the_role() {
         .edited("name: lan", "name: lan, provider: aws")
         .edited("/24", "/24, zone: eu-west-1a")
         .edited("count: 2", "count: 2, access: {ecr: true}");
-    let script = file(&rendered(&text).tree, "nodes/n-1/prepare.person.sh").replace(ECR, "127.0.0.1:5000");
+    let script = file(&rendered_with_firewall_off(&text).tree, "nodes/n-1/prepare.person.sh")
+        .replace(ECR, "127.0.0.1:5000");
     fs::write(etc.join("prepare.person.sh"), script).unwrap();
     run(program("shellcheck").arg(etc.join("prepare.person.sh")));
     shell(&format!(

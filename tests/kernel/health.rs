@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::support::compose::yaml;
 use crate::support::engine::Engine;
-use crate::support::examples::{AS_WRITTEN, file, onto, rendered, without_docs};
+use crate::support::examples::{AS_WRITTEN, file, onto, rendered_with_firewall_off, without_docs};
 use crate::support::fixtures::health::containers;
 use crate::support::tools::run;
 
@@ -94,7 +94,7 @@ impl Node {
 
     fn of(topology: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        onto(&rendered(topology).tree, folder.path());
+        onto(&rendered_with_firewall_off(topology).tree, folder.path());
         crate::support::lab::script(folder.path(), "docker", DOCKER);
         Self(folder)
     }
@@ -144,7 +144,9 @@ fn a_probe_sends_its_host_and_a_refusal_names_the_key() {
     let ok = server(Some("HTTP/1.0 200 OK\r\n\r\n"));
     assert_eq!(check_all(&with_host(ok.port)), (Some(0), vec![]));
     assert!(
-        run_check(&rendered(&topology("docker-27.3.1", &with_host(ok.port))).tree, "web").status.success()
+        run_check(&rendered_with_firewall_off(&topology("docker-27.3.1", &with_host(ok.port))).tree, "web")
+            .status
+            .success()
     );
     for _ in 0..2 {
         assert_eq!(ok.requests.recv().unwrap(), "GET / HTTP/1.0\r\nHost: shop.example.com\r\n\r\n");
@@ -265,7 +267,7 @@ fn a_silent_server_times_out_and_leaves_no_process_behind() {
     assert_eq!(check_all(&services), (Some(1), vec![reason]));
     assert!(began.elapsed() > Duration::from_millis(1_900), "it waits for an answer");
     // The check must time out inside the container, because killing the Docker client would leave it running.
-    let tree = rendered(&topology("docker-27.3.1", &services)).tree;
+    let tree = rendered_with_firewall_off(&topology("docker-27.3.1", &services)).tree;
     assert!(!run_check(&tree, "web").status.success());
 }
 
@@ -333,7 +335,11 @@ fn run_check(tree: &rancher_gen::tree::Tree, service: &str) -> Output {
 #[test]
 fn the_compose_health_check_tests_the_http_status() {
     let (good, bad) = (server(Some("HTTP/1.0 200 OK\r\n\r\n")), server(Some("HTTP/1.0 500 Oops\r\n\r\n")));
-    let tree = rendered(&topology("docker-27.3.1", &[("web", http(good.port)), ("db", http(bad.port))])).tree;
+    let tree = rendered_with_firewall_off(&topology(
+        "docker-27.3.1",
+        &[("web", http(good.port)), ("db", http(bad.port))],
+    ))
+    .tree;
     assert!(run_check(&tree, "web").status.success());
     assert!(!run_check(&tree, "db").status.success());
     assert!(tree.get("nodes/box/health.sh").is_none());
@@ -391,7 +397,8 @@ fn a_server_on_the_loopback_address_is_healthy_only_without_other_clients() {
     let idle = "SHOP, command: [/busybox, sleep, '600'], stop-signal: SIGKILL";
     let rows = cases.iter().map(|(name, _, keys, ..)| format!("  {name}: {{{idle}, {keys}}}\n"));
     let client = format!("  client: {{{idle}, traffic-to: [used, admin]}}\n");
-    let tree = rendered(&containers(&rows.chain([client]).collect::<Vec<_>>().concat())).tree;
+    let tree =
+        rendered_with_firewall_off(&containers(&rows.chain([client]).collect::<Vec<_>>().concat())).tree;
     shellcheck(&tree, &["nodes/box/health.sh"]);
     let etc = engine.install(&tree, "box");
     engine.create_network(&tree, "box");
@@ -414,7 +421,7 @@ fn a_server_on_the_loopback_address_is_healthy_only_without_other_clients() {
 fn a_container_starts_when_the_health_checks_before_it_succeed() {
     let engine = engine();
     let idle = "command: [/busybox, sleep, '600']";
-    let tree = rendered(&containers(&format!(
+    let tree = rendered_with_firewall_off(&containers(&format!(
         "  worker: {{SHOP, {idle}, after: app}}
   app: {{SHOP, {idle}, after: [db, cache]}}
   db: {{image: 'postgres:17', placement: box, {idle}, health: {{probe: {{tcp: 5432}}, HEALTH}}}}
@@ -485,7 +492,7 @@ ask_as_installer
 kill -STOP $!; ask_as_installer
 "#;
     let text = topology("docker-29", &[]) + "  db: {image: 'redis:8.2.1', placement: box}";
-    shellcheck(&rendered(&text).tree, &["nodes/box/health.sh"]);
+    shellcheck(&rendered_with_firewall_off(&text).tree, &["nodes/box/health.sh"]);
     let node = Node::of(&text);
     crate::support::lab::script(node.0.path(), "docker", STUB);
     let output = Command::new("unshare")

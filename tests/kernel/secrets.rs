@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use crate::support::cli::assert_says;
 use crate::support::edit::Edit as _;
 use crate::support::engine::Engine;
-use crate::support::examples::{onto, rendered, without_docs};
+use crate::support::examples::{onto, rendered_with_firewall_off, without_docs};
 use crate::support::fixtures::containers::app;
 use crate::support::fixtures::secrets::{AWKWARD, encodings, line};
 use crate::support::machine::Machine;
@@ -224,7 +224,7 @@ fn assert_containers_get_secrets(cases: &[(&str, &str)]) {
              entrypoint: [/busybox, sh, -c, '/busybox sleep 999', '{text}'], command: ['{text}'], \
              health: {{probe: {{command: [/busybox, sh, -c, 'echo \"$0\"; test \"$0\" = \"$V\" -a ! -e /broken', '{text}']}}}}"
         );
-        let etc = engine.install(&rendered(&app(version, &keys)).tree, "n-1");
+        let etc = engine.install(&rendered_with_firewall_off(&app(version, &keys)).tree, "n-1");
         fs::write(etc.join("secrets.env"), line("A", &value)).unwrap();
         let shell = |script: &str| run(engine.command("bash").current_dir(&etc).args(["-ec", script]));
         shell(&format!(

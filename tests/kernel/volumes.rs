@@ -1,7 +1,7 @@
 //! Data in anonymous volumes survives every action of the unit. Uses a real Docker engine.
 
 use crate::support::engine::Engine;
-use crate::support::examples::{file, rendered};
+use crate::support::examples::{file, rendered_with_firewall_off};
 
 /// `metrics` uses the network of `db`, so one unit starts and stops both.
 fn topology(image: &str) -> String {
@@ -23,7 +23,7 @@ fn data_without_a_declared_volume_survives_a_restart_and_a_new_image() {
         engine.image(image, false);
     }
     let start = |image: &str| {
-        let tree = rendered(&topology(image)).tree;
+        let tree = rendered_with_firewall_off(&topology(image)).tree;
         engine.install(&tree, "box");
         engine.create_network(&tree, "box");
         let unit = file(&tree, "nodes/box/systemd/rancher-gen-person.service").to_owned();

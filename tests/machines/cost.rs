@@ -4,7 +4,7 @@ use crate::pair::{PAIR, Pair};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
 use crate::support::cost::Cost;
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::site::Site;
 
 #[test]
@@ -41,7 +41,7 @@ fn a_release_of_a_site_on_three_nodes_starts_no_more_processes_than_it_did() {
 
 /// The requests of one deployment share what Docker has said.
 fn a_later_request_notices_a_stopped_container(cluster: &Cluster, file: &str) {
-    onto(&rendered(file).tree, &cluster.desk().join("rendered"));
+    onto(&rendered_with_firewall_off(file).tree, &cluster.desk().join("rendered"));
     let installer =
         format!("{} --holder me --lease 600", cluster.copy("n-1", &cluster.desk().join("rendered")));
     assert_says(

@@ -4,7 +4,7 @@ use std::process::Stdio;
 
 use crate::shop::{MACHINES, PROXY, Shop};
 use crate::support::cli::assert_says;
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::tools::{program, run};
 use crate::support::visitor::get;
 
@@ -61,7 +61,7 @@ chmod +x /usr/local/bin/systemctl"#;
     shop.fails("", &format!("process {}", first.id()));
     assert_says(&shop.cluster.ends_with(0, "status"), "a deployment is running");
     let rendered_files = shop.cluster.desk().join("rendered");
-    onto(&rendered(&shop.topology).tree, &rendered_files);
+    onto(&rendered_with_firewall_off(&shop.topology).tree, &rendered_files);
     shop.cluster.refused(&rendered_files, &[], &format!("process {}", first.id()));
     run(program("kill").args(["-INT", &first.id().to_string()]));
     let advice = String::from_utf8(first.wait_with_output().unwrap().stderr).unwrap();

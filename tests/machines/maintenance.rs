@@ -50,7 +50,7 @@ fn a_cluster_is_restarted_rebooted_and_removed_and_keeps_its_data() {
     reboots(&cluster);
 
     assert_says(&cluster.ends_with(2, "uninstall"), "n-1 keeps the volume rows");
-    cluster.ends_with(0, "uninstall --yes");
+    cluster.ends_with(0, "uninstall --yes --accept firewall-removal");
     for node in ["n-1", "n-2"] {
         assert_eq!(
             cluster

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::shop::{MACHINES, PEOPLE};
 use crate::support::cluster::{Cluster, System};
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::tools::{released_program, run};
 
 pub(crate) const PAIR: &str = include_str!("../data/cluster/pair.yaml");
@@ -29,7 +29,7 @@ impl Pair {
 
     pub(crate) fn render(&self, topology: &str) -> PathBuf {
         let out = self.folder.path().join("rendered");
-        onto(&rendered(topology).tree, &out);
+        onto(&rendered_with_firewall_off(topology).tree, &out);
         out
     }
 

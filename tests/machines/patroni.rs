@@ -49,6 +49,7 @@ impl Lab {
         );
         fs::write(lab.cluster.desk().join("secrets.yaml"), secrets).unwrap();
         lab.edit("backup@10.60.2.5", "root@10.60.9.1");
+        lab.edit("\nservices:", "\ncontainer-firewall: enforce\nservices:");
         lab
     }
 

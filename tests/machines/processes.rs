@@ -3,7 +3,7 @@
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System};
 use crate::support::edit::Edit as _;
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::fixtures::processes::{topology, with_files};
 
 const INSTALL: &str = "/root/rendered/nodes/n-1/install.sh";
@@ -59,7 +59,7 @@ impl Site {
 
     /// Copies the rendered files to the machines, with shorter waits.
     fn copy(&self, engine: &str, services: &str) {
-        onto(&rendered(&topology(engine, services)).tree, self.folder.path());
+        onto(&rendered_with_firewall_off(&topology(engine, services)).tree, self.folder.path());
         for node in self.cluster.machines.keys() {
             let install = self.cluster.copy(node, self.folder.path());
             self.cluster.run(

@@ -168,12 +168,8 @@ fn take_over_cluster_of(version: &str) {
     };
     let starts = || {
         let inspect = "pgrep -x dockerd && docker inspect -f '{{.Name}} {{.Id}} {{.State.StartedAt}}'";
-        [
-            ("n-1", format!("{inspect} db")),
-            ("n-1", format!("{inspect} web")),
-            ("n-2", format!("{inspect} web && echo {agent}")),
-        ]
-        .map(|(node, command)| cluster.run(node, &command))
+        [("n-1", "db"), ("n-1", "web"), ("n-2", "web")]
+            .map(|(node, container)| cluster.run(node, &format!("{inspect} {container}")))
     };
 
     fs::write(cluster.desk().join("secrets.env"), "KEY=value\n").unwrap();
@@ -189,7 +185,8 @@ fn take_over_cluster_of(version: &str) {
     assert_json("status", &status);
     assert_json("rollback --dry-run", &rollback);
     assert_eq!(cluster.run("n-1", "ls /var/lib/rancher-gen | grep -cx format || true"), "0");
-    cluster.ends_with(0, "deploy --yes");
+    // Only the host process restarts, and the plan says why.
+    assert_says(&cluster.ends_with(0, "deploy --yes"), "sandbox");
     cluster.run("n-1", "[ -s /var/lib/rancher-gen/format ]");
     assert_eq!(starts(), before);
     assert_eq!(state(), ["2", "2 value 2", "2 value 2", "KEY=value VERSION=2"]);

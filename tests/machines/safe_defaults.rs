@@ -59,7 +59,8 @@ fn a_database_of_0_1_6_in_an_anonymous_volume_keeps_each_confirmed_write() {
     run_released(&cluster, "0.1.6", &format!("deploy --yes {SECRETS}"));
     await_orders(&cluster);
 
-    let printed = cluster.deploy_fails(SHOP, "", "data-without-volume");
+    let printed = cluster.ends_with(3, "deploy --yes");
+    assert_says(&printed, "data-without-volume");
     let mut file = SHOP.edited("health:", &format!("volumes: '{}', health:", advised(&printed, "/srv/db:")));
     let printed = cluster.deploy_fails(&file, "", "container-firewall: report");
     assert_says(&printed, "backups: none");
@@ -109,6 +110,7 @@ fn a_rollback_to_a_version_of_0_1_6_keeps_its_containers_without_a_firewall() {
 /// `tool` ends unless its file says `good`. It prints its secret, as careless programs do.
 const TOOL: &str = r#"  tool:
     image: lab/web:1
+    placement: n
     stop-signal: SIGKILL
     command: [/busybox, sh, -c, 'echo "key $KEY"; /busybox grep -q good /conf && /busybox sleep 9999']
     environment: {KEY: {secret: KEY}}

@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People};
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::fixtures::processes::topology;
 use crate::support::fixtures::secrets::{AWKWARD, encodings};
 
@@ -38,7 +38,7 @@ fn secrets_reach_containers_and_processes_and_a_new_value_restarts_only_their_us
         topology("docker-20.10.24, sysctls: {net.core.somaxconn: 777}", &SERVICES.replace("TEXT", forms));
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("out");
-    onto(&rendered(&text).tree, &out);
+    onto(&rendered_with_firewall_off(&text).tree, &out);
     let assert_has = |cluster: &Cluster, value: &str| {
         let one = format!("$<{value}|{}>%n", encodings(value).join("|"));
         for path in ["/srv/box/got", "/tmp/got"] {

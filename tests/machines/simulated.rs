@@ -24,7 +24,8 @@ fn outline(report: &Value) -> Value {
     let list = |key: &str| report[key].as_array().unwrap().iter();
     let mut steps: BTreeMap<u64, Vec<[&Value; 3]>> = BTreeMap::new();
     // The real machines have no registry, and so have their images already.
-    for task in list("tasks").filter(|task| task["action"] != "pull") {
+    // They also take passwords for SSH at first, which simulated nodes never do.
+    for task in list("tasks").filter(|task| task["action"] != "pull" && task["action"] != "restrict-logins") {
         let step = steps.entry(task["step"].as_u64().unwrap()).or_default();
         step.push([&task["node"], &task["action"], &task["state"]]);
     }
@@ -45,7 +46,8 @@ impl Both {
     #[track_caller]
     fn deploy(&self, services: &[&str], options: &Options, words: &str, result: &str) {
         let head = PAIR.split_once("services:").unwrap().0;
-        let file = format!("{head}services:\n  {}\n", services.join("\n  "));
+        let file =
+            format!("{head}container-firewall: off\nbackups: none\nservices:\n  {}\n", services.join("\n  "));
         self.real.write(&file);
         let printed = self.real.rancher_gen(&format!("deploy --yes --format json {words}")).output().unwrap();
         let real: Value = serde_json::from_slice(&printed.stdout).unwrap_or_else(|_| panic!("{printed:?}"));

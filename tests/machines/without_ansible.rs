@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::support::cluster::{Cluster, People};
 use crate::support::edit::Edit as _;
-use crate::support::examples::{onto, rendered, top};
+use crate::support::examples::{onto, rendered_with_firewall_off, top};
 use crate::support::tools::installed;
 
 const TOPOLOGY: &str = "
@@ -66,14 +66,14 @@ fn the_commands_in_the_docs_install_and_update_a_cluster() {
     let names = "docker ps --format '{{.Names}}' | sort | xargs";
 
     let update = commands("nodes=").replace("n-1 n-2 n-3", "n-1 n-2");
-    onto(&rendered(TOPOLOGY).tree, &folder.path().join("rendered"));
+    onto(&rendered_with_firewall_off(TOPOLOGY).tree, &folder.path().join("rendered"));
     run(&update);
     assert_eq!(cluster.run("n-1", names), "db web");
     assert_eq!(cluster.run("n-2", names), "web");
 
     // Another file, and the database moves with its data.
     let new = TOPOLOGY.edited("text: hello", "text: welcome").edited("placement: n-1", "placement: n-2");
-    onto(&rendered(&new).tree, &folder.path().join("rendered"));
+    onto(&rendered_with_firewall_off(&new).tree, &folder.path().join("rendered"));
     run(&commands("ssh root@n-1 docker stop db"));
     run(&update);
     assert_eq!(cluster.run("n-1", names), "web");
@@ -84,6 +84,6 @@ fn the_commands_in_the_docs_install_and_update_a_cluster() {
     }
 
     // The playbook finds the data of a cluster that it has never seen.
-    onto(&rendered(TOPOLOGY).tree, &folder.path().join("rendered"));
+    onto(&rendered_with_firewall_off(TOPOLOGY).tree, &folder.path().join("rendered"));
     cluster.refused(&folder.path().join("rendered"), &[], "db moves from n-2 to n-1");
 }

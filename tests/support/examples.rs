@@ -36,6 +36,21 @@ pub fn rendered(text: &str) -> Rendered {
     rendered_part(text, &Selection::default())
 }
 
+/// Turns the container firewall off, unless the file names its mode. It needs the installer on a whole machine.
+pub fn firewall_off(text: &str) -> String {
+    if text.contains("container-firewall:") {
+        return text.to_owned();
+    }
+    let mut file = FileEditor::parse(text).unwrap();
+    file.set(["container-firewall"], "off").unwrap();
+    file.as_str().to_owned()
+}
+
+#[track_caller]
+pub fn rendered_with_firewall_off(text: &str) -> Rendered {
+    rendered(&firewall_off(text))
+}
+
 /// Renders all outputs but `docs`, whose page takes most of the time. Another test should render such a topology completely.
 #[track_caller]
 pub fn without_docs(text: &str) -> Rendered {

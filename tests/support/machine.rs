@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use super::examples::topology;
+use super::examples::{firewall_off, topology};
 use super::lab::{Lab, script};
 use super::netns::BackEnd;
 use super::tools::{program, run};
@@ -39,9 +39,9 @@ pub fn snapshot(folder: &Path) -> Snapshot {
     found
 }
 
-/// Renders a topology, or one node of it, or some of its outputs.
+/// Renders a topology, or one node of it, or some of its outputs. The stubs cannot run the container firewall.
 pub fn rendered(document: &str, only: &[&'static str], node: Option<&str>, out: &Path) -> PathBuf {
-    let topology = topology(document);
+    let topology = topology(&firewall_off(document));
     let node = node.map(|name| topology.node_ids().find(|id| topology[*id].name.as_str() == name).unwrap());
     let selection = Selection { only: only.to_vec(), node };
     let tree = render(&topology, &Templates::embedded(), &selection).unwrap().tree;
@@ -51,6 +51,9 @@ pub fn rendered(document: &str, only: &[&'static str], node: Option<&str>, out: 
 
 /// Files in /var/lib/rancher/etc that the example's units need and the operator must provide.
 pub const SECRETS: [&str; 2] = ["secrets.conf", "server/encryption.key"];
+
+/// The options of `install.sh` that leave nothing behind.
+pub const UNINSTALL: [&str; 3] = ["--uninstall", "--accept", "firewall-removal"];
 
 pub struct Machine {
     pub lab: Lab,
@@ -66,6 +69,8 @@ impl Machine {
         run(program("cp").args(["-a", "/etc"]).arg(machine.path("etc")));
         let _ = fs::remove_dir_all(machine.path("etc/docker"));
         fs::create_dir_all(machine.path("etc/systemd/system")).unwrap();
+        // The installer would try to install the package for security updates.
+        symlink("/dev/null", machine.path("etc/systemd/system/apt-daily-upgrade.timer")).unwrap();
         // The real systemctl manages the links. Calls that need a running systemd are only logged.
         let systemctl = program("systemctl").get_program().to_owned();
         let text = format!(
@@ -255,7 +260,7 @@ pub fn deadly(machine: &Machine, name: &str, call: usize) {
     if mortal.exists() {
         fs::rename(&mortal, &real).unwrap();
     } else {
-        std::os::unix::fs::symlink(program(name).get_program(), &real).unwrap();
+        symlink(program(name).get_program(), &real).unwrap();
     }
     let text = format!(
         "#!/bin/bash\n[ \"$1\" != -q ] || exec {1} \"$@\"\necho >>{0}\nif [ \"$(wc -l <{0})\" = {call} ]; then\n\

@@ -22,7 +22,7 @@ fn existing_docker_settings_are_never_replaced() {
     let (code, messages) = install(&[]);
     assert_eq!(code, Some(0), "{messages}");
     assert!(fs::read_to_string(&own).unwrap().contains("\"allow-direct-routing\": true"));
-    assert_eq!(install(&["--uninstall"]).0, Some(0));
+    assert_eq!(install(&["--uninstall", "--accept", "firewall-removal"]).0, Some(0));
     assert!(!own.exists());
 
     let data = "{\"data-root\": \"/srv/docker\"}\n";

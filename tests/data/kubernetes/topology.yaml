@@ -13,3 +13,4 @@ kubernetes:
   profile: cis
   air-gap: {folder: /srv/releases, registry: lab.invalid}
   rancher: {version: 2.14.3, hostname: rancher.example.com}
+allow: {kubernetes-snapshots: The lab has no bucket.}

@@ -6,7 +6,7 @@ use super::{WEB, shop};
 use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::lab::with_peers;
-use crate::support::machine::{Machine, deadly, killed, rendered};
+use crate::support::machine::{Machine, UNINSTALL, deadly, killed, rendered};
 use crate::support::tools::{program, run};
 use crate::support::wait::eventually;
 
@@ -50,7 +50,7 @@ fn sets_come_from_the_whole_tree_or_from_the_node_s_folder() {
     assert!(
         machine.refused(&moved, &[]).contains("the set rgen-server-nodes is neither in this folder nor in")
     );
-    machine.done(&whole, &["--uninstall"]);
+    machine.done(&whole, &UNINSTALL);
     assert!(!machine.lab.loaded().contains("rgen-"));
 }
 

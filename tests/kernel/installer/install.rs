@@ -8,7 +8,7 @@ use super::{WEB, shop};
 use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
 use crate::support::lab::script;
-use crate::support::machine::{Machine, deadly, killed, rendered, snapshot};
+use crate::support::machine::{Machine, UNINSTALL, deadly, killed, rendered, snapshot};
 
 #[test]
 fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
@@ -85,7 +85,7 @@ fn a_node_is_installed_in_order_and_a_second_run_finds_nothing_to_do() {
     fs::set_permissions(&script, fs::Permissions::from_mode(0o600)).unwrap();
     machine.done(&node, &["--no-way-back"]);
     assert_eq!(fs::metadata(&script).unwrap().permissions().mode() & 0o7777, 0o755);
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
 }
 
 #[test]
@@ -118,7 +118,7 @@ services: {shop: {image: shop, placement: mgmt-host-1}}
         script(&machine.path("bin"), "docker", &docker);
         machine.done(&node, &["--any-host"]);
         machine.log();
-        machine.done(&node, &["--uninstall"]);
+        machine.done(&node, &UNINSTALL);
         assert_eq!(machine.log().contains(&format!("docker network rm {network}")), removed);
     }
 }
@@ -160,13 +160,13 @@ fn a_part_of_the_outputs_is_installed_as_far_as_it_goes() {
     assert!(machine.refused(&node, &[]).contains("the installed one would go"));
     machine.done(&node, &["--force"]);
     assert!(!machine.lab.loaded().contains("RANCHER-GEN"));
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
 
     let node = rendered(HARDENED, &["iptables", "install"], None, &machine.path("firewall"));
     let told = machine.done(&node, &["--no-way-back"]);
     assert!(machine.firewall_is_loaded());
     assert!(machine.enabled().is_empty() && !told.contains("enable"), "{told}");
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
 
     let node = rendered(HARDENED, &["systemd", "install", "iptables"], None, &machine.path("units"));
     assert!(machine.refused(&node, &[]).contains("was not rendered"));
@@ -201,7 +201,7 @@ fn an_image_is_filled_below_a_folder_and_nothing_is_started() {
     let links = snapshot(&root.join("etc/systemd/system"));
     assert!(links.contains_key(Path::new("multi-user.target.wants/rancher-gen-static.target")));
     assert!(!links.contains_key(Path::new("multi-user.target.wants/rancher-gen-managed.target")));
-    machine.done(&node, &[words[0], words[1], "--uninstall"]);
+    machine.done(&node, &[&words[..2], &UNINSTALL].concat());
     let mut left = snapshot(&root);
     // systemctl removes a link and not the folder that it made for it.
     left.retain(|path, _| !path.to_str().unwrap().ends_with(".wants"));
@@ -223,7 +223,7 @@ fn an_installation_that_was_killed_is_finished_by_the_next_run() {
     machine.done(&node, &["--no-way-back"]);
     let installed = machine.state();
     for (name, call) in [("mv", 1), ("mv", 12), ("systemctl", 2)] {
-        machine.done(&node, &["--uninstall"]);
+        machine.done(&node, &UNINSTALL);
         machine.is_as(&clean, "uninstalled");
         deadly(&machine, name, call);
         killed(&machine, &node, &["--no-way-back"], name);

@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::support::examples::HARDENED;
-use crate::support::machine::{Machine, deadly, killed, rendered};
+use crate::support::machine::{Machine, UNINSTALL, deadly, killed, rendered};
 use crate::support::tools::run;
 
 #[test]
@@ -19,7 +19,7 @@ fn uninstalling_leaves_the_machine_as_it_was() {
     let secrets = machine.path("etc/rancher-gen/secrets.env");
     fs::write(&secrets, "A=b\n").unwrap();
     machine.docker("ps*=rancher-gen-person) echo c1 ;;\n");
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
     assert_eq!(fs::read_to_string(&secrets).unwrap(), "A=b\n");
     fs::remove_file(&secrets).unwrap();
     fs::remove_dir(machine.path("etc/rancher-gen")).unwrap();
@@ -37,7 +37,7 @@ fn uninstalling_leaves_the_machine_as_it_was() {
     machine.is_as(&before, "on the disk");
     assert!(!machine.path("var-lib/rancher-gen").exists());
     assert_eq!(machine.lab.loaded(), loaded);
-    assert!(machine.done(&node, &["--uninstall"]).contains("nothing is installed here"));
+    assert!(machine.done(&node, &UNINSTALL).contains("nothing is installed here"));
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn containers_with_data_in_anonymous_volumes_stay() {
          inspect*Mounts*) state true ' {volume}' ;;\n*.Name}}}}\\ c1) echo /shop ;;\n"
     ));
     machine.log();
-    let told = machine.done(&node, &["--uninstall"]);
+    let told = machine.done(&node, &UNINSTALL);
     assert!(
         told.contains("stop the container shop and keep it: it has data in an anonymous volume"),
         "{told}"
@@ -71,8 +71,8 @@ fn an_uninstallation_that_was_killed_is_finished_by_the_next_run() {
     for (name, call) in [("rm", 20), ("systemctl", 9)] {
         machine.done(&node, &["--no-way-back"]);
         deadly(&machine, name, call);
-        killed(&machine, &node, &["--uninstall"], name);
-        machine.done(&node, &["--uninstall"]);
+        killed(&machine, &node, &UNINSTALL, name);
+        machine.done(&node, &UNINSTALL);
         machine.is_as(&clean, &format!("{name}, call {call}"));
         assert!(!machine.lab.loaded().contains("RANCHER-GEN"));
     }
@@ -90,6 +90,6 @@ fn another_node_s_folder_uninstalls_nothing() {
     machine.is_as(&before, "after the wrong folder");
     // The copy on the node is enough.
     let own = "/var/lib/rancher-gen/folder/install.sh";
-    run(machine.command("bash").args([own, "--uninstall"]));
+    run(machine.command("bash").arg(own).args(UNINSTALL));
     assert!(!machine.path("var-lib/rancher-gen").exists());
 }

@@ -5,7 +5,7 @@ use std::fs;
 use super::{WEB, shop};
 use crate::support::edit::Edit as _;
 use crate::support::examples::HARDENED;
-use crate::support::machine::{Machine, rendered};
+use crate::support::machine::{Machine, UNINSTALL, rendered};
 use crate::support::tools::{program, run};
 
 #[test]
@@ -51,7 +51,7 @@ fn obsolete_files_are_removed_with_their_units() {
         ]
     );
     assert!(machine.done(&new, &[]).contains("nothing to do"));
-    machine.done(&new, &["--uninstall"]);
+    machine.done(&new, &UNINSTALL);
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn edited_files_are_reported_and_kept() {
     assert!(told.contains("some files were edited and are still there"), "{told}");
     assert_eq!(fs::read_to_string(&compose).unwrap(), "edited\n");
     assert!(!machine.path("etc/rancher-gen/iptables").exists());
-    machine.done(&node, &["--uninstall", "--force"]);
+    machine.done(&node, &[&UNINSTALL[..], &["--force"]].concat());
     assert!(!machine.path("etc/rancher-gen").exists());
 }
 
@@ -206,7 +206,7 @@ fn a_full_disk_leaves_the_installed_files_and_their_list() {
     );
     assert!(machine.refused(&node, &[]).contains("is empty: a full disk did that"));
     machine.done(&node, &["--force"]);
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn a_node_of_the_released_version_is_updated_without_force() {
     machine.done(&node, &["--way-back", "60"]);
     machine.done(&node, &["--confirm"]);
     assert!(machine.done(&node, &[]).contains("nothing to do"));
-    machine.done(&node, &["--uninstall"]);
+    machine.done(&node, &UNINSTALL);
     machine.is_as(&clean, "after the released version and this one");
 }
 

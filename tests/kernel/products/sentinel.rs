@@ -5,7 +5,7 @@ use std::os::unix::fs::{chown, symlink};
 use std::path::Path;
 
 use crate::support::engine::Engine;
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::netns::Namespace;
 use crate::support::tools::{installed, program, run};
 use crate::support::wait::eventually;
@@ -80,7 +80,7 @@ fn replicates(node: &Engine, master: &str) -> bool {
 fn three_sentinels_fail_over_once_and_no_replacement_becomes_an_empty_master() {
     let findings = rancher_topology::validate(topology()).findings;
     assert!(findings.is_empty(), "{findings:#?}");
-    let (tree, folder) = (rendered(topology()).tree, tempfile::tempdir().unwrap());
+    let (tree, folder) = (rendered_with_firewall_off(topology()).tree, tempfile::tempdir().unwrap());
     let path = |name: &str| folder.path().join(name);
     onto(&tree, &path("out"));
     image(&path("image"));

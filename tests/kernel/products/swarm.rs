@@ -2,7 +2,7 @@
 //!
 //! Source: docker/docs, `content/manuals/engine/swarm/swarm-tutorial/_index.md`, "Open protocols and ports between the hosts".
 
-use crate::support::examples::{onto, rendered};
+use crate::support::examples::{onto, rendered_with_firewall_off};
 use crate::support::fixtures::products::{finding, printed, swarm};
 use crate::support::netns::{Namespace, answered};
 use crate::support::tools::run;
@@ -34,7 +34,7 @@ const RECORD: &str = "table ip seen {
 /// Loads the firewall of a node, and returns the traffic that it lets in from a manager, a worker and another host.
 fn let_in(text: &str, name: &str, address: &str) -> [String; 3] {
     let folder = tempfile::tempdir().unwrap();
-    onto(&rendered(text).tree, &folder.path().join("out"));
+    onto(&rendered_with_firewall_off(text).tree, &folder.path().join("out"));
     let [node, peer] = ["node", "peer"].map(Namespace::new);
     node.cable("eth0", &peer, "eth0");
     node.address("eth0", &format!("{address}/24"));

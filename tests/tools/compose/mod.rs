@@ -371,6 +371,7 @@ fn special_characters_round_trip_through_compose() {
             "name: x
 network: {{name: lab, cidr: 10.0.0.0/16, subnets: {{a: {{cidr: 10.0.1.0/24}}}}}}
 nodes: {{box: {{first-address: {{a: 10.0.1.10}}, os: debian-12, engine: {engine}}}}}
+container-firewall: off
 services:
   web:
     image: registry.example.com:5000/a/b:1.0@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef

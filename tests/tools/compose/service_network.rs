@@ -2,7 +2,7 @@
 
 use crate::support::compose::{Generation, config, yaml};
 use crate::support::edit::Edit as _;
-use crate::support::examples::{file, onto, rendered};
+use crate::support::examples::{file, onto, rendered_with_firewall_off};
 use crate::support::fixtures::compose::SHOP;
 
 #[test]
@@ -12,7 +12,8 @@ fn every_compose_format_declares_the_network() {
         ("docker-1.12.6", Some("config_schema_v2.1.json"), Generation::One),
         ("docker-27.3.1", None, Generation::Two),
     ] {
-        let tree = rendered(&SHOP.replace("NETWORK", "").edited("docker-27.3.1", engine)).tree;
+        let tree =
+            rendered_with_firewall_off(&SHOP.replace("NETWORK", "").edited("docker-27.3.1", engine)).tree;
         let folder = tempfile::tempdir().unwrap();
         onto(&tree, folder.path());
         for name in ["compose.yaml", "compose.scheduler.yaml"] {

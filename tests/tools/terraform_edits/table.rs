@@ -24,7 +24,8 @@ fn a_released_state_is_upgraded_in_place_and_has_the_recorded_plans() {
         .args(["--out", "rendered"])
         .current_dir(project.path()));
     account.apply();
-    project.render(SHOP, &[]);
+    // The folder of a release without the container firewall takes only a file that names the mode.
+    project.render(&format!("{SHOP}container-firewall: enforce\n"), &[]);
     assert_eq!(account.apply(), [""; 0]);
     assert_eq!(account.changes("plan"), BTreeSet::new());
 

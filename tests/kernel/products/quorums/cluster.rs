@@ -9,7 +9,7 @@ use rancher_topology::fix::Editor;
 use rancher_topology::{Fix, validate};
 
 use crate::support::engine::Engine;
-use crate::support::examples::{onto, rendered, top};
+use crate::support::examples::{onto, rendered_with_firewall_off, top};
 use crate::support::netns::Namespace;
 use crate::support::tools::{installed, program, run};
 use crate::support::wait::eventually;
@@ -61,7 +61,7 @@ pub(super) struct Cluster {
 
 impl Cluster {
     pub(super) fn start(text: &str, image: &Image) -> Self {
-        let tree = rendered(text).tree;
+        let tree = rendered_with_firewall_off(text).tree;
         let (switch, folder) = (Namespace::new("switch"), tempfile::tempdir().unwrap());
         switch.ip("link add lan up type bridge");
         onto(&tree, &folder.path().join("out"));
