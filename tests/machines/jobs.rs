@@ -23,7 +23,7 @@ fn topology(version: u8, ending: &str, database: u8) -> String {
   once: {{placement: n-2, image: 'lab/servers:1', restart: 'no', command: ['true']}}
   hang: {{placement: n-2, run: [sleep, infinity], schedule: '0 0 29 feb *', time-limit: 1s}}
   leap: {{placement: n-1, image: 'lab/servers:1', schedule: '0 0 29 feb *', restart: 'on-failure:1', command: [sh, -c, 'echo leaping; exit 4']}}
-  tick: {{placement: n-2, run: [sh, -c, 'touch /tmp/ticked; echo tock'], user: nobody, schedule: '* * * * *'}}
+  tick: {{placement: n-2, run: [sh, -c, '[ $(id -un) = nobody ] && echo tock'], user: nobody, schedule: '* * * * *'}}
 "
     )
 }
@@ -161,7 +161,7 @@ fn a_migration_runs_once_before_the_replicas_and_timers_run_the_other_jobs() {
     assert_eq!(state(&pair), "4, 1 second 1, 1 second 1");
     pair.cluster.write(&first);
 
-    pair.cluster.wait_for("n-2", "[ $(stat -c %U /tmp/ticked) = nobody ]");
+    pair.cluster.wait_for("n-2", "journalctl -t tick -o cat | grep -x tock");
     assert_says(&pair.cluster.ends_with(0, "status"), "leap n-1 1 - job, has not run yet");
     assert_says(&pair.cluster.ends_with(0, "run tick"), "n-2 | tock n-2: tick has succeeded");
     assert_says(&pair.cluster.ends_with(1, "run hang"), "the job hang did not end within 1s");

@@ -192,7 +192,8 @@ fn take_over_cluster_of(version: &str) {
     assert_eq!(state(), ["2", "2 value 2", "2 value 2", "KEY=value VERSION=2"]);
     assert_says(&cluster.ends_with(0, "deploy --yes"), "nothing to do");
 
-    cluster.ends_with(0, "rollback --yes");
+    // The decisions that today's program asks for have made a third version.
+    cluster.ends_with(0, "rollback --to 1 --yes");
     assert_eq!(state(), ["2", "1 value 1", "1 value 1", "KEY=value VERSION=1"]);
 
     cluster.write(&versioned(3));

@@ -32,6 +32,8 @@ pub(crate) struct Recognition {
     pub(crate) users: Vec<ImageUser>,
     /// The engines of `databases` that are this product.
     #[serde(default)]
+    pub(crate) logins: Vec<String>,
+    #[serde(default)]
     pub(crate) engines: Vec<String>,
     /// Client settings that turn TLS off, each with the one that turns it on.
     #[serde(default)]
@@ -117,6 +119,7 @@ pub(crate) struct ImageUser {
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Image {
     pub(crate) names: Vec<String>,
+    pub(crate) tag: Option<String>,
     pub(crate) since: Option<u32>,
     pub(crate) until: Option<u32>,
     #[serde(default)]

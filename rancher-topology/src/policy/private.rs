@@ -3,7 +3,7 @@
 use super::Member;
 use crate::document::{PortRisk, Product, ProductPort};
 use crate::flow::{PortBinding, PortOwner, services_at};
-use crate::product::{named_or_recognised, recognisable};
+use crate::product::{Server, named_or_recognised, recognisable};
 use crate::scalar::{PortNumber, Ports, Protocol};
 use crate::topology::{NodeId, ServiceId, Topology};
 
@@ -153,12 +153,17 @@ pub(crate) fn of_service(topology: &Topology, service: ServiceId, ports: Ports) 
 /// Like [`of_service`], without a guess from the number.
 pub(crate) fn of_product(topology: &Topology, service: ServiceId, ports: Ports) -> Option<Private<'_>> {
     let product = named_or_recognised(topology, service)?;
-    product.ports.iter().filter(|port| port.is_among(ports)).find_map(|port| of_port(product, port))
+    let is_guarded = |port: &ProductPort| {
+        port.private == Some(PortRisk::Database)
+            && Server::of(topology, service).is_some_and(|server| server.has_login())
+    };
+    let mut unguarded = product.ports.iter().filter(|port| port.is_among(ports) && !is_guarded(port));
+    unguarded.find_map(|port| of_port(product, port))
 }
 
 const fn danger(kind: PortRisk) -> &'static str {
     match kind {
-        PortRisk::Management => "an attacker who logs in controls the node",
+        PortRisk::Management => "an attacker who logs in controls the server",
         PortRisk::Database => "the data is protected by a password at most",
         PortRisk::Coordination => {
             "the server trusts every client, so an attacker can change locks, leaders and \
@@ -180,6 +185,8 @@ mod tests {
 services:
   store: {image: 'postgres:17.2', placement: node, publish: ['15432:5432']}
   files: {image: 'example/files:1.0.1', placement: node, publish: ['8443:443']}
+  open: {image: 'registry:3', placement: node, publish: ['5100:5000']}
+  guarded: {image: 'registry:3', placement: node, publish: ['5101:5000'], environment: {REGISTRY_AUTH: htpasswd}}
   metal: {image: 'example/rke2:1.31.2', placement: node, network: host, listen: [9345]}
   panel: {image: 'portainer/portainer-ce:2.21.4', placement: node, publish: ['8444:9443']}
 load-balancers:
@@ -201,6 +208,8 @@ load-balancers:
         assert_eq!(what(pool, "22"), Some("SSH"));
         assert_eq!(what(pool, "8443"), None);
         assert_eq!(what(pool, "8444"), Some("Portainer"));
+        assert_eq!(what(pool, "5100"), Some("a Docker Registry without `REGISTRY_AUTH`"));
+        assert_eq!(what(pool, "5101"), None);
         assert_eq!(what(pool, "15432/udp"), None);
         assert_eq!(what(balancer, "443"), Some("RKE2's supervisor"));
         assert_eq!(what(balancer, "5000"), Some("PostgreSQL"));

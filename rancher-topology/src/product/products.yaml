@@ -15,6 +15,7 @@
 #     names        repositories without registry and `library/`. `redis` also matches copies (`registry.example.com/mirror/redis`), unless
 #                  another entry has the longer name (`bitnami/redis`)
 #     since until  the major versions that the entry applies to
+#     tag          a part of the tag that the entry applies to. The first entry that fits applies
 #     programs     what `command` runs if it starts this server. Any other program of the image is a client (`pg_dump`, `redis-cli`).
 #                  Without `programs`, every command starts the server
 #     default      `false` if the image starts something else when there is no `command`
@@ -57,6 +58,8 @@
 #     names tag since  the images as under `images`, a part of their tag, and their first major version with this user
 #     starts-as-root   `true` if the start script takes over the data folders as root, and then changes to the user
 #     skips-mixed-folders  `true` if that script leaves a folder with other files alone, such as `lost+found` on a new disk
+#   logins     words of `command` or `environment` with which the server asks for a login that is made for the internet. Its
+#              `database` ports are then not private
 #   engines    the engines of `databases` that are this product
 #   without-tls  settings of a client that turn TLS off, each with the setting that turns it on
 #
@@ -2056,6 +2059,36 @@ solr:
     users:
       - {names: [solr], user: "8983:8983"}
 
+qdrant:
+  title: Qdrant
+  database: true
+  ports:
+    - {port: 6333, from: clients, private: database, purpose: HTTP}
+    - {port: 6334, from: clients, private: database, purpose: gRPC}
+  notes:
+    - These ports are for a single server. Declare a cluster with `listen` and `traffic-to`.
+    - "Data: write `data` for a host process."
+  sources:
+    - qdrant/qdrant docs/QUICK_START.md and config/config.yaml
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [qdrant/qdrant], data: [{folder: /qdrant/storage, set-by: [QDRANT__STORAGE__STORAGE_PATH]}]}
+
+meilisearch:
+  title: Meilisearch
+  ports:
+    - {port: 7700, from: clients, private: database, title: a Meilisearch without `MEILI_MASTER_KEY`}
+  notes:
+    - "Data: write `data` for a host process."
+  sources:
+    - Meilisearch documentation, "Using Meilisearch with Docker"
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [getmeili/meilisearch], since: 1, data: [{folder: /meili_data, set-by: [--db-path, MEILI_DB_PATH]}]}
+    logins: [MEILI_MASTER_KEY, --master-key]
+
 memcached:
   title: memcached
   database: true
@@ -2430,7 +2463,7 @@ swift:
 registry:
   title: Docker Registry
   ports:
-    - {port: 5000, from: clients, purpose: registry API}
+    - {port: 5000, from: clients, private: database, title: a Docker Registry without `REGISTRY_AUTH`, purpose: registry API}
     - {port: 5001, from: operators, feature: debug, private: management, title: the registry's debug port, purpose: debug and metrics}
   sizes: {usual: [1, 2], min: 2}
   data: {folder: /var/lib/registry}
@@ -2447,6 +2480,7 @@ registry:
       - names: [registry]
         volumes: [/var/lib/registry]
         data: [{folder: /var/lib/registry, set-by: [REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY], common: true, unless: [REGISTRY_STORAGE_S3, REGISTRY_STORAGE_GCS, REGISTRY_STORAGE_AZURE, REGISTRY_STORAGE=s3, REGISTRY_STORAGE=gcs, REGISTRY_STORAGE=azure, REGISTRY_STORAGE=inmemory]}]
+    logins: [REGISTRY_AUTH]
 
 notary:
   title: Notary v1
@@ -2748,6 +2782,62 @@ ghost:
     as-of: 2026-08-21
     images:
       - {names: [ghost], programs: [node], volumes: [/var/lib/ghost/content], data: [{folder: /var/lib/ghost/content, common: true}]}
+
+gitea:
+  title: Gitea
+  ports:
+    - {port: 3000, from: clients, purpose: HTTP}
+  notes:
+    - Forgejo has the same ports and folders.
+    - "Ports: write `listen` for SSH, which is on 22, or on 2222 in a `rootless` image."
+    - "Data: write `data` for a host process."
+  unchecked: [the images of Forgejo]
+  sources:
+    - go-gitea/gitea Dockerfile and Dockerfile.rootless
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [gitea/gitea, forgejo/forgejo], tag: rootless, volumes: [/var/lib/gitea, /etc/gitea], data: [{folder: /var/lib/gitea, common: true}]}
+      - {names: [gitea/gitea, forgejo/forgejo], volumes: [/data], data: [{folder: /data, common: true}]}
+
+vaultwarden:
+  title: Vaultwarden
+  ports:
+    - {port: 80, from: clients, purpose: HTTP}
+  notes:
+    - "Data: write `data` for a host process."
+  sources:
+    - dani-garcia/vaultwarden docker/Dockerfile.debian
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [vaultwarden/server], volumes: [/data], data: [{folder: /data, set-by: [DATA_FOLDER], common: true}]}
+
+n8n:
+  title: n8n
+  ports:
+    - {port: 5678, from: clients, purpose: HTTP}
+  notes:
+    - "Data: write `data` for a host process."
+  sources:
+    - n8n-io/n8n-docs, "Install with Docker"
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [n8nio/n8n], data: [{folder: /home/node/.n8n, unless: [N8N_USER_FOLDER, DB_TYPE=postgresdb]}]}
+
+uptime-kuma:
+  title: Uptime Kuma
+  ports:
+    - {port: 3001, from: clients, purpose: HTTP}
+  notes:
+    - "Data: write `data` for a host process."
+  sources:
+    - louislam/uptime-kuma README.md
+  recognition:
+    as-of: 2027-01-08
+    images:
+      - {names: [louislam/uptime-kuma], data: [{folder: /app/data, set-by: [DATA_DIR]}]}
 
 # ------------------------------------------------------------------------------------------------------- load balancing
 haproxy:

@@ -34,6 +34,7 @@ impl<'t> Server<'t> {
             .iter()
             .filter(|(_, known, image)| {
                 image.has_version(known.major_version(&reference))
+                    && has_in_tag(&reference, image.tag.as_deref())
                     && image.is_started_by(&service.arguments())
             })
             // If the tag does not show the version, the volumes do.
@@ -103,7 +104,7 @@ impl<'t> Server<'t> {
         let (reference, name) = (self.reference, self.image_name());
         self.known.users.iter().find(|row| {
             row.names.iter().any(|own| own == name)
-                && row.tag.as_ref().is_none_or(|part| reference.tag.is_some_and(|tag| tag.contains(part)))
+                && has_in_tag(&reference, row.tag.as_deref())
                 && row.since.is_none_or(|since| self.major().is_none_or(|major| since <= major))
         })
     }
@@ -125,6 +126,11 @@ impl<'t> Server<'t> {
             && (is_certain
                 || self.has_one_of(&votes.when)
                 || votes.peers.iter().any(|port| self.talks_to_itself_on(*port)))
+    }
+
+    /// Returns whether the server asks for a login that is made for the internet.
+    pub(crate) fn has_login(&self) -> bool {
+        self.has_one_of(&self.known.logins)
     }
 
     pub(super) fn has_one_of(&self, words: &[String]) -> bool {
@@ -157,6 +163,10 @@ impl Recognition {
         let version = text.split(|c: char| !c.is_ascii_digit() && c != '.').next().unwrap_or_default();
         version.split('.').map_while(|number| number.parse().ok())
     }
+}
+
+fn has_in_tag(image: &scalar::Image<'_>, part: Option<&str>) -> bool {
+    part.is_none_or(|part| image.tag.is_some_and(|tag| tag.contains(part)))
 }
 
 /// Returns whether a tag only names a variant of the newest version: `latest`, `alpine3.22`, `trixie`.
@@ -244,6 +254,16 @@ mod tests {
             ["prom/mysqld-exporter:v0.16", "lab/mysql-proxy:5", "lab/mysql-backup:1", "mysqld:1", "shop:1"]
         {
             assert_eq!(server(&format!("image: \"{image}\"")), None, "{image}");
+        }
+    }
+
+    #[test]
+    fn the_tag_selects_the_folders_of_a_variant() {
+        for (tag, folder) in [("1.24", "/data"), ("1.24-rootless", "/var/lib/gitea"), ("latest", "/data")] {
+            let text = complete(&format!("services: {{git: {{placement: node, image: 'gitea/gitea:{tag}'}}}}\n"));
+            let topology = crate::load(&text).unwrap();
+            let server = Server::of(&topology, topology.service_ids().next().unwrap()).unwrap();
+            assert_eq!(server.data().next().unwrap().folder, folder, "{tag}");
         }
     }
 

@@ -7,6 +7,7 @@ use super::kubernetes::at;
 use super::{archives, backups};
 use crate::diagnostic::Diagnostic;
 use crate::document::{Backup, Document, OrNone, Spanned};
+use crate::product::named_or_recognised;
 use crate::scalar::{Name, Schedule};
 use crate::topology::bridges::digest;
 use crate::topology::{ServiceId, Topology};
@@ -63,6 +64,13 @@ pub(crate) fn find(written: &Document, topology: &Topology) -> Vec<DefaultBackup
 
 fn needs_dump(topology: &Topology, id: ServiceId) -> bool {
     backups::method(topology, id, None).is_ok() && topology.folders_without_backup(id).next().is_some()
+}
+
+/// Returns why a database with a known dump gets none, and the remedy.
+pub(crate) fn obstacle(topology: &Topology, id: ServiceId) -> Option<(String, String)> {
+    named_or_recognised(topology, id)?.backup.as_ref()?;
+    topology.folders_without_backup(id).next()?;
+    backups::method(topology, id, None).err()
 }
 
 /// Returns the document with the defaults written out. They have the location of the storage.

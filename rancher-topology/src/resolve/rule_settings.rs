@@ -150,8 +150,8 @@ impl Resolver<'_> {
         if external.is_anywhere() {
             self.contradiction(
                 written.span,
-                format!("`{word}` has no address ranges, so everyone would be a client"),
-                &format!("give the endpoint `addresses`, such as `198.51.100.0/24`. For a public site, remove `{key}`"),
+                format!("`{word}` is the whole internet, so everyone would be a client"),
+                &format!("write your own network as its `addresses`, such as `198.51.100.0/24`. For a public site, remove `{key}`"),
             );
             return None;
         }

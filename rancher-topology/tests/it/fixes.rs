@@ -34,6 +34,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "backup-cannot-log-in",
             "backup-on-node",
             "data-divided",
+            "database-without-dump",
             "kubernetes-by-hand",
             "kubernetes-charts-tainted",
             "kubernetes-ingress-tainted",

@@ -104,7 +104,8 @@ fn take_over_site_of(version: &str) {
     assert_says(&history, "migrate and web build ");
     cluster.ends_with(0, "status --audit");
 
-    cluster.ends_with(0, "rollback --yes");
+    // The decisions that today's program asks for have made a third version.
+    cluster.ends_with(0, "rollback --to 1 --yes");
     assert_eq!(page("/"), "shop 1");
     // With a commit, the records have the fields that 0.1.3 does not know.
     edit(3);

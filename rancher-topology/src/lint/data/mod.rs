@@ -13,6 +13,7 @@ mod data_read_only;
 mod data_under_host_name;
 mod data_volume_refused;
 mod data_without_volume;
+mod database_without_dump;
 mod volume_hides_release;
 
 use std::collections::BTreeSet;
@@ -40,6 +41,7 @@ pub const FAMILY: Family = Family {
         &data_divided::LINT,
         &data_left_behind::LINT,
         &volume_hides_release::LINT,
+        &database_without_dump::LINT,
         &backup_on_node::LINT,
         &backup_cannot_log_in::LINT,
         &backup_exclude::LINT,
