@@ -8,6 +8,7 @@ use std::thread::{sleep, spawn};
 use std::time::Duration;
 
 use crate::haproxy::{Running, newest, oldest};
+use crate::support::examples::firewall_off;
 use crate::support::fixtures::haproxy::{Project, RENTED, has};
 use crate::support::netns::Namespace;
 use crate::support::tools::{feed, run};
@@ -176,7 +177,7 @@ fn check_routes(get: &dyn Fn(&str) -> String) {
 
 #[test]
 fn a_port_for_other_nodes_never_opens_on_the_public_interface() {
-    let project = Project::new(RENTED).render();
+    let project = Project::new(&firewall_off(RENTED)).render();
     let [node, outside, peer] = ["node", "outside", "peer"].map(Namespace::new);
     // The host outside has the address of shop-2, and the node's answers reach it.
     node.cable("eth0", &outside, "eth0");

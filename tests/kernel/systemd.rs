@@ -42,6 +42,7 @@ fn systemd_accepts_every_unit_as_it_is_installed() {
                 .unwrap()
                 .map(|entry| entry.unwrap().file_name())
                 .filter(|name| name.to_str().unwrap().starts_with("rancher-gen-"))
+                .filter(|name| root.join("etc/systemd/system").join(name).is_file())
                 .collect();
             assert!(units.len() >= 4);
             units.push("docker.service".into());

@@ -41,7 +41,9 @@ fn secrets_reach_containers_and_processes_and_a_new_value_restarts_only_their_us
     onto(&rendered_with_firewall_off(&text).tree, &out);
     let assert_has = |cluster: &Cluster, value: &str| {
         let one = format!("$<{value}|{}>%n", encodings(value).join("|"));
-        for path in ["/srv/box/got", "/proc/$(systemctl show --value -p MainPID rancher-gen-run@host)/root/tmp/got"] {
+        for path in
+            ["/srv/box/got", "/proc/$(systemctl show --value -p MainPID rancher-gen-run@host)/root/tmp/got"]
+        {
             assert_eq!(cluster.run("n-1", &format!("cat {path}")), format!("{one}|{one}|{one}"), "{path}");
         }
         let settings = "cat /proc/sys/net/core/somaxconn; stat -c '%a %u:%g' /etc/conf /srv/box

@@ -81,6 +81,10 @@ fn imported(path: &str, input: &str) -> BTreeMap<String, Value> {
     let folder = folder.path();
     let ran = rancher_gen_fed(folder, &["import", path, "--secrets", "secrets.yaml"], input);
     assert_eq!(ran.code, Some(0), "{}", ran.err);
+    // The firewall adds a file of host names and a network to each container.
+    let file = folder.join("topology.yaml");
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace("firewall: report", "firewall: off"))
+        .unwrap();
     let ran = rancher_gen(folder, &["render", "topology.yaml", "--out", "out"]);
     assert_eq!(ran.code, Some(0), "{}", ran.err);
     let secrets =

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use rancher_topology::migration::from_0_1;
 use serde_json::Value;
 
 use crate::support::cli::rancher_gen;
@@ -57,12 +58,9 @@ impl Release {
         installed("released").join(self.folder()).join(name)
     }
 
-    /// Returns each example in a form that renders, with an empty folder.
-    fn renderable_files(&self) -> impl Iterator<Item = (String, tempfile::TempDir)> {
-        self.files().map(|file| {
-            let folder = tempfile::tempdir().unwrap();
-            (renderable(Path::new(&file), folder.path()).to_str().unwrap().to_owned(), folder)
-        })
+    /// Returns each example with its [`upgrade_folder`].
+    fn upgrades(&self) -> impl Iterator<Item = (String, tempfile::TempDir)> {
+        self.files().map(|file| (file.clone(), upgrade_folder(&file)))
     }
 
     fn files(&self) -> impl Iterator<Item = String> {
@@ -105,6 +103,16 @@ impl Release {
     }
 }
 
+/// Returns a folder with the file as `released.yaml`, and as `today.yaml` with the keys that keep what the release did.
+fn upgrade_folder(file: &str) -> tempfile::TempDir {
+    let (file, folder) = (Path::new(file), tempfile::tempdir().unwrap());
+    tools::run(program("cp").arg("-rT").arg(file.parent().unwrap()).arg(folder.path()));
+    fs::copy(file, folder.path().join("released.yaml")).unwrap();
+    let accepted = fs::read_to_string(renderable(file, folder.path())).unwrap();
+    fs::write(folder.path().join("today.yaml"), from_0_1(&accepted, None)).unwrap();
+    folder
+}
+
 fn json(program: &Path, folder: &Path, command: &str) -> Value {
     let arguments = command.split(' ').chain(["--format", "json"]);
     let output = Command::new(program).args(arguments).current_dir(folder).output().unwrap();
@@ -145,9 +153,10 @@ fn json_keeps_every_key_of_0_1_6_with_its_type() {
         facts.extend(shape(command, &json(program, &top().join("tests/hosts"), command)));
         facts
     });
-    // The changelog names this one: only the rendered folder has the text of Patroni's file.
+    // The changelog names these: editions are gone, and only the rendered folder has the text of Patroni's file.
     before.retain(|fact| {
-        !fact.contains("three-servers/topology.yaml: show old.yaml: .services.db.files[].text")
+        !fact.contains(": .edition")
+            && !fact.contains("three-servers/topology.yaml: show old.yaml: .services.db.files[].text")
     });
     assert_keeps_shape(&before, &after);
 }
@@ -161,7 +170,9 @@ fn definitions(tree: &Path) -> BTreeMap<String, String> {
     for path in tools::run(find.current_dir(tree)).lines() {
         let text = fs::read_to_string(tree.join(path)).unwrap();
         let is_compose = path.contains("/compose");
-        let lines: Vec<_> = text.lines().filter(|line| !is_compose || !line.starts_with('#')).collect();
+        // The changelog says that PostgreSQL's container is replaced for its shared memory.
+        let is_compared = |line: &&str| !line.starts_with('#') && !line.starts_with("    shm_size: ");
+        let lines: Vec<_> = text.lines().filter(|line| !is_compose || is_compared(line)).collect();
         files.insert(path.to_owned(), lines.join("\n"));
     }
     files
@@ -179,9 +190,15 @@ fn files_of_0_1_6_keep_their_host_ports_and_the_definitions_of_their_containers(
 #[test]
 fn files_of_0_1_6_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
-    for (file, folder) in V0_1_6.renderable_files() {
-        V0_1_6.run(folder.path(), &["render", &file, "--only", "install", "--out", "released"]);
-        rancher_gen(folder.path(), &["render", &file, "--only", "install", "--out", "now"]);
+    for (file, folder) in V0_1_6.upgrades() {
+        // Without this edition, the processes restart for their sandboxes.
+        let released = folder.path().join("released.yaml");
+        let text = fs::read_to_string(&released).unwrap();
+        if !text.contains("\nedition: 2027") {
+            fs::write(released, text + "\nedition: 2027\n").unwrap();
+        }
+        V0_1_6.run(folder.path(), &["render", "released.yaml", "--only", "install", "--out", "released"]);
+        rancher_gen(folder.path(), &["render", "today.yaml", "--only", "install", "--out", "now"]);
         let [before, after] = ["released", "now"].map(|tree| {
             let search = r"{
                 grep -rE --include=settings '^(definition|contents)' nodes |
@@ -232,9 +249,9 @@ fn without_images_and_ports(definitions: &str) -> String {
 fn assert_keeps_definitions(release: &Release) {
     let sites = top().join("tests/released/0.1.3/sites.yaml").to_str().unwrap().to_owned();
     let mut compared = 0;
-    for (file, folder) in release.renderable_files().chain([(sites, tempfile::tempdir().unwrap())]) {
-        release.run(folder.path(), &["render", &file, "--out", "released"]);
-        let now = rancher_gen(folder.path(), &["render", &file, "--out", "now"]);
+    for (file, folder) in release.upgrades().chain([(sites.clone(), upgrade_folder(&sites))]) {
+        release.run(folder.path(), &["render", "released.yaml", "--out", "released"]);
+        let now = rancher_gen(folder.path(), &["render", "today.yaml", "--out", "now"]);
         assert_eq!(now.code, Some(0), "{}", now.err);
         let after = definitions(&folder.path().join("now"));
         for (path, before) in definitions(&folder.path().join("released")) {
@@ -283,6 +300,8 @@ fn the_schemas_of_deploy_rollback_status_history_and_the_drill_keep_their_keys_a
                 serde_json::from_str(&tools::run(Command::new(program).args(["schema", name]))).unwrap();
             promises(&schema, &schema, name, &mut facts);
         }
+        // The changelog names this one.
+        facts.retain(|fact| !fact.contains("edition-changes"));
         facts
     });
 }
@@ -421,9 +440,9 @@ fn a_tree_of_0_1_6_is_updated_without_force() {
 }
 
 fn assert_trees_are_updated(release: &Release) {
-    for (file, folder) in release.renderable_files() {
-        let render = ["render", &file, "--out", "out"];
-        release.run(folder.path(), &render);
+    for (_, folder) in release.upgrades() {
+        release.run(folder.path(), &["render", "released.yaml", "--out", "out"]);
+        let render = ["render", "today.yaml", "--out", "out"];
         let own = folder.path().join("out/terraform/backend.tf");
         fs::create_dir_all(own.parent().unwrap()).unwrap();
         fs::write(&own, "# a user's own file\n").unwrap();

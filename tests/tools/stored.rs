@@ -44,6 +44,13 @@ fn stored_topology_files_render() {
                 let path = folder.path().join(file);
                 fs::write(&path, fs::read_to_string(&path).unwrap() + ALLOW).unwrap();
             }
+            // The help of `kubernetes-secrets` says this for a running cluster.
+            if file.starts_with("rancher-k3s-aws/") {
+                let path = folder.path().join(file);
+                let keys = "\nkubernetes:\n  server-config: {secrets-encryption: false}\n";
+                fs::write(&path, fs::read_to_string(&path).unwrap().replace("\nkubernetes:\n", keys))
+                    .unwrap();
+            }
             let ran = rancher_gen(folder.path(), &["render", file, "--out", &format!("out-{number}")]);
             assert_eq!(ran.code, Some(0), "{file}: {}", ran.err);
         }

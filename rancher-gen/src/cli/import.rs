@@ -218,7 +218,7 @@ fn summary(args: &Args, imported: &Imported) -> String {
     let file_written = rancher_topology::document::read(&imported.text).document;
     // Only known servers were closed, and any other port can be a database too.
     if let Some(visitors) = file_written.as_ref().and_then(|file| file.endpoints.get("visitors")) {
-        let ports: Vec<String> = visitors.traffic_to.iter().map(|entry| entry.value.to_string()).collect();
+        let ports: Vec<String> = visitors.traffic_to.iter().map(|entry| entry.to.to_string()).collect();
         let _ = writeln!(text, "open to the internet, under `visitors`: {}", ports.join(", "));
     }
     let findings = if report.findings.is_empty() { "no findings" } else { "the findings" };

@@ -260,7 +260,8 @@ mod tests {
     #[test]
     fn the_tag_selects_the_folders_of_a_variant() {
         for (tag, folder) in [("1.24", "/data"), ("1.24-rootless", "/var/lib/gitea"), ("latest", "/data")] {
-            let text = complete(&format!("services: {{git: {{placement: node, image: 'gitea/gitea:{tag}'}}}}\n"));
+            let text =
+                complete(&format!("services: {{git: {{placement: node, image: 'gitea/gitea:{tag}'}}}}\n"));
             let topology = crate::load(&text).unwrap();
             let server = Server::of(&topology, topology.service_ids().next().unwrap()).unwrap();
             assert_eq!(server.data().next().unwrap().folder, folder, "{tag}");

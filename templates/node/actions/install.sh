@@ -99,7 +99,7 @@ restart_all() {
 
 # After a failed deployment, a healthy container would read untested files at its next start.
 restore_files() { # NAMES with commas
-    local name path lines=() staged=() broken=''
+    local name path healthy lines=() staged=() broken=''
     was_healthy || return 0
     choose_mode
     find_outdated
@@ -109,8 +109,9 @@ restore_files() { # NAMES with commas
             broken+=" $name"
         fi
         while IFS=$TAB read -r _ _ path; do
-            if [ ! -e "$KEPT_FOLDER/$path" ] || [ ! -e "$ETC/$path" ] || cmp -s "$KEPT_FOLDER/$path" "$ETC/$path"; then continue; fi
-            staged+=("$KEPT_FOLDER/$path$TAB$ETC/$path") lines+=("$(digest "$KEPT_FOLDER/$path")  $ETC/$path")
+            healthy=$(kept_file "$path")
+            if [ ! -e "$healthy" ] || [ ! -e "$ETC/$path" ] || cmp -s "$healthy" "$ETC/$path"; then continue; fi
+            staged+=("$healthy$TAB$ETC/$path") lines+=("$(digest "$healthy")  $ETC/$path")
         done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
     done
     if [ -z "${staged[*]-}" ]; then return; fi

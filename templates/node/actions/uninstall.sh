@@ -108,16 +108,16 @@ uninstall_all() {
 
 # A machine that has left a running cluster must not keep the cluster's secrets. Its data or its backups can need the other ones.
 erase_secrets() { # NAMES that the remaining nodes have, with commas
-    local name kept='' lines=''
+    local name kept='' contents=''
     if is_installed; then die "this node is still installed, so it needs its secrets"; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE"; fi
     [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, so none was erased:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
     for name in "${!SECRET_LINES[@]}"; do
         # The remaining members trust the certificate of a former one.
         if [[ ,$1, == *,"$name",* || $name == TLS_*_ON_* ]]; then continue; fi
-        kept+=" $name" lines+=${SECRET_LINES[$name]}$'\n'
+        kept+=" $name" contents+=${SECRET_LINES[$name]}$'\n'
     done
-    replace_secrets "${lines%$'\n'}"
+    replace_secrets "${contents%$'\n'}"
     remove_site_keys
     if [ -n "$kept" ]; then say "  note: $SECRETS_FILE keeps the secrets that may exist nowhere else:$kept"; fi
 }

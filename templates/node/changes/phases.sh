@@ -173,7 +173,7 @@ tell_new_sandboxes() {
     local name unit
     if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
     for name in $PROCESSES; do
-        is_process "$name" && find_process_setting "$HERE" "$name" unit || continue
+        if ! is_process "$name" || ! find_process_setting "$HERE" "$name" unit; then continue; fi
         unit=$PROCESS_SETTING
         if has_sandbox "$HERE/systemd/$unit" && ! has_sandbox "$UNITS/$unit"; then
             say "  note: $name gets a sandbox: /etc and /usr become read-only except for its \`data\`, and its /tmp is private. \`privileged: true\` prevents that"

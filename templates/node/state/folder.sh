@@ -11,6 +11,8 @@ KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 # `status` and the watcher bring a node.conf that has little more than the node's name.
 kept_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
 
+kept_file() { echo "$KEPT_FOLDER/$1"; } # PATH in the folder
+
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 
 is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }

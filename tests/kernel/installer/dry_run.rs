@@ -74,7 +74,8 @@ fn no_action_changes_anything_in_a_dry_run() {
         --drain 10.0.0.1 0, --undrain 10.0.0.1 0, --record, --revert, --acme order, --stand-in site, \
         --problems, --test-alert, --backup stop, --layers, --save a, --load a b, --await-servers once, --one-off db, \
         --compose-file db, --mesh leave, --members export-key, --database lead, --logins restrict, --passwords change, \
-        --visit 127.0.0.1, --take-lock, --add-gates, --remove-gates, --records, --beside start,serve site, --follow 10.0.0.1:1:2";
+        --visit 127.0.0.1, --take-lock, --add-gates, --remove-gates, --records, --beside start,serve site, --follow 10.0.0.1:1:2, \
+        --restore-files db, --erase-secrets A";
     for line in
         include_str!("../../../templates/node/actions.txt").lines().filter(|line| line.starts_with("--"))
     {

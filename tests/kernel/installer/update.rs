@@ -127,7 +127,7 @@ fn edited_files_are_reported_and_kept() {
     );
     machine.is_as(&before, "on the disk");
 
-    let told = machine.refused(&node, &["--uninstall"]);
+    let told = machine.refused(&node, &UNINSTALL);
     assert!(told.contains("some files were edited and are still there"), "{told}");
     assert_eq!(fs::read_to_string(&compose).unwrap(), "edited\n");
     assert!(!machine.path("etc/rancher-gen/iptables").exists());

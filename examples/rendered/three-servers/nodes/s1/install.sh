@@ -3503,6 +3503,8 @@ KEPT_TRAFFIC_LIST=$KEPT_FOLDER/iptables/traffic.list
 # `status` and the watcher bring a node.conf that has little more than the node's name.
 kept_setting() { sed -n "s/^$1=//p" "$KEPT_FOLDER/node.conf" 2>/dev/null; } # NAME
 
+kept_file() { echo "$KEPT_FOLDER/$1"; } # PATH in the folder
+
 was_healthy() { [ -e "$KEPT_FOLDER/healthy" ]; }
 
 is_kept_folder() { [ "$HERE" = "$KEPT_FOLDER" ]; }
@@ -11846,7 +11848,7 @@ tell_new_sandboxes() {
     local name unit
     if [ -n "$HOLDER" ] && [ -z "$DRY" ]; then return; fi
     for name in $PROCESSES; do
-        is_process "$name" && find_process_setting "$HERE" "$name" unit || continue
+        if ! is_process "$name" || ! find_process_setting "$HERE" "$name" unit; then continue; fi
         unit=$PROCESS_SETTING
         if has_sandbox "$HERE/systemd/$unit" && ! has_sandbox "$UNITS/$unit"; then
             say "  note: $name gets a sandbox: /etc and /usr become read-only except for its \`data\`, and its /tmp is private. \`privileged: true\` prevents that"
@@ -13339,7 +13341,7 @@ restart_all() {
 
 # After a failed deployment, a healthy container would read untested files at its next start.
 restore_files() { # NAMES with commas
-    local name path lines=() staged=() broken=''
+    local name path healthy lines=() staged=() broken=''
     was_healthy || return 0
     choose_mode
     find_outdated
@@ -13349,8 +13351,9 @@ restore_files() { # NAMES with commas
             broken+=" $name"
         fi
         while IFS=$TAB read -r _ _ path; do
-            if [ ! -e "$KEPT_FOLDER/$path" ] || [ ! -e "$ETC/$path" ] || cmp -s "$KEPT_FOLDER/$path" "$ETC/$path"; then continue; fi
-            staged+=("$KEPT_FOLDER/$path$TAB$ETC/$path") lines+=("$(digest "$KEPT_FOLDER/$path")  $ETC/$path")
+            healthy=$(kept_file "$path")
+            if [ ! -e "$healthy" ] || [ ! -e "$ETC/$path" ] || cmp -s "$healthy" "$ETC/$path"; then continue; fi
+            staged+=("$healthy$TAB$ETC/$path") lines+=("$(digest "$healthy")  $ETC/$path")
         done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
     done
     if [ -z "${staged[*]-}" ]; then return; fi
@@ -14294,16 +14297,16 @@ uninstall_all() {
 
 # A machine that has left a running cluster must not keep the cluster's secrets. Its data or its backups can need the other ones.
 erase_secrets() { # NAMES that the remaining nodes have, with commas
-    local name kept='' lines=''
+    local name kept='' contents=''
     if is_installed; then die "this node is still installed, so it needs its secrets"; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE"; fi
     [ -z "$SECRET_PROBLEMS" ] || die "these secrets cannot be read, so none was erased:"$'\n'"${SECRET_PROBLEMS%$'\n'}"
     for name in "${!SECRET_LINES[@]}"; do
         # The remaining members trust the certificate of a former one.
         if [[ ,$1, == *,"$name",* || $name == TLS_*_ON_* ]]; then continue; fi
-        kept+=" $name" lines+=${SECRET_LINES[$name]}$'\n'
+        kept+=" $name" contents+=${SECRET_LINES[$name]}$'\n'
     done
-    replace_secrets "${lines%$'\n'}"
+    replace_secrets "${contents%$'\n'}"
     remove_site_keys
     if [ -n "$kept" ]; then say "  note: $SECRETS_FILE keeps the secrets that may exist nowhere else:$kept"; fi
 }
