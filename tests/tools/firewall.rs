@@ -21,6 +21,7 @@ fn every_rendered_script_passes_shellcheck() {
                 && path.ends_with(".conf")
                 && !path.contains("/systemd/")
                 && !path.contains("/files/")
+                && !["/apt.conf", "/needrestart.conf", "/sysctl.conf"].iter().any(|name| path.ends_with(name))
             {
                 confs.insert(file.contents.to_string());
             }

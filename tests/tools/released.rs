@@ -153,9 +153,10 @@ fn json_keeps_every_key_of_0_1_6_with_its_type() {
         facts.extend(shape(command, &json(program, &top().join("tests/hosts"), command)));
         facts
     });
-    // The changelog names these: editions are gone, and only the rendered folder has the text of Patroni's file.
+    // The changelog names these: editions and their column are gone, and only the rendered folder has the text of Patroni's file.
     before.retain(|fact| {
         !fact.contains(": .edition")
+            && !fact.contains(".keeps-soft-limit")
             && !fact.contains("three-servers/topology.yaml: show old.yaml: .services.db.files[].text")
     });
     assert_keeps_shape(&before, &after);

@@ -39,18 +39,15 @@ fn stored_topology_files_render() {
         let files = shell(folder.path(), "ls init.yaml */topology.yaml rancher-1-ha-aws/*.yaml", &[]);
         assert!(files.lines().count() > 12, "{files}");
         for (number, file) in files.lines().enumerate() {
-            // The wiki's cluster has errors on purpose.
-            if file.ends_with("as-written.yaml") {
-                let path = folder.path().join(file);
-                fs::write(&path, fs::read_to_string(&path).unwrap() + ALLOW).unwrap();
-            }
-            // The help of `kubernetes-secrets` says this for a running cluster.
-            if file.starts_with("rancher-k3s-aws/") {
-                let path = folder.path().join(file);
-                let keys = "\nkubernetes:\n  server-config: {secrets-encryption: false}\n";
-                fs::write(&path, fs::read_to_string(&path).unwrap().replace("\nkubernetes:\n", keys))
-                    .unwrap();
-            }
+            // The wiki's cluster has errors on purpose, and two examples of Kubernetes have to decide something new.
+            let allow = match file {
+                "rancher-1-ha-aws/as-written.yaml" => ALLOW,
+                "rancher-k3s-aws/topology.yaml" => "allow: {kubernetes-secrets: It is running.}\n",
+                "rancher-rke2/topology.yaml" => "allow: {kubernetes-snapshots: We copy them.}\n",
+                _ => "",
+            };
+            let path = folder.path().join(file);
+            fs::write(&path, fs::read_to_string(&path).unwrap() + allow).unwrap();
             let ran = rancher_gen(folder.path(), &["render", file, "--out", &format!("out-{number}")]);
             assert_eq!(ran.code, Some(0), "{file}: {}", ran.err);
         }

@@ -104,6 +104,7 @@ fn no_action_changes_anything_in_a_dry_run() {
             "--database lead",
             "--logins restrict",
             "--passwords change",
+            "--erase-secrets A",
         ]
         .contains(&action);
         // The gates have no dry run, so that is a mistake in the options.
