@@ -409,7 +409,7 @@ impl Cluster {
         let mut decided = String::new();
         for (key, value) in keys {
             if !own.lines().any(|line| line.trim_start().starts_with(&format!("{key}:"))) {
-                decided += &format!("{key}: {value}{MARK}");
+                decided.extend([key, ": ", value, MARK]);
             }
         }
         decided += &own;

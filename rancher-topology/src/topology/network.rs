@@ -228,7 +228,6 @@ pub struct LoadBalancer {
 /// A load balancer port, and the target port that it forwards to.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct Listener {
     /// The port and protocol on the load balancer.
     pub listen: ListenerPort,

@@ -15,6 +15,7 @@ use crate::scalar::{Duration, Key, Name, Ports, Publish, Text};
 /// A service: its image, the nodes that run it, its ports and its connections.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct Service {
     /// The name.
     pub name: Name,

@@ -10,6 +10,7 @@ const MOST_FORMER_KEYS: usize = 64;
 /// A port on some nodes to which one listener forwards, with its health check.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct TargetGroup {
     /// The listener's port and protocol.
     pub listen: ListenerPort,

@@ -48,6 +48,7 @@ use risk::{Down, down_on};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Survey {
     /// The nodes of the topology in their order, and then the recorded nodes that it lacks.
     pub(super) machines: Vec<Machine>,

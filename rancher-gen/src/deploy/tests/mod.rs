@@ -144,11 +144,14 @@ impl Site {
     }
 }
 
-pub(super) fn version_of(text: String) -> Version {
+pub(super) fn version_of(mut text: String) -> Version {
     static TEMPLATES: LazyLock<Arc<Templates>> = LazyLock::new(|| Arc::new(Templates::embedded()));
     // These tests are about the steps of a deployment, and not about the data that its file leaves without a backup.
-    let declined = ["backups", "alerts"].into_iter().filter(|key| !text.contains(&format!("\n{key}:")));
-    let text = declined.fold(text.clone(), |text, key| format!("{text}\n{key}: none\n"));
+    for key in ["\nbackups:", "\nalerts:"] {
+        if !text.contains(key) {
+            text.extend([key, " none\n"]);
+        }
+    }
     Version::new(rancher_topology::load(&text).expect(&text), text, &TEMPLATES).unwrap()
 }
 
