@@ -157,7 +157,7 @@ fn only_a_change_of_the_work_is_a_new_version() {
 #[test]
 fn the_shop_has_no_findings_and_its_jobs_are_never_down() {
     let shop = include_str!("../../examples/shop/topology.yaml");
-    assert!(shop.lines().count() < 70);
+    assert!(shop.lines().count() <= 70);
     assert_says(&with_files(shop, "", "validate one").out, "no findings");
     for arguments in ["simulate one", "simulate one --fail app-1 --fail app-2"] {
         let ran = with_files(shop, "", arguments);

@@ -1,4 +1,5 @@
 name: lab
+allow: {kubernetes-snapshots: The lab has no bucket.}
 network: {name: lan, cidr: 10.60.0.0/16, subnets: {servers: {cidr: 10.60.1.0/24}}}
 endpoints:
   office: {addresses: 10.60.8.0/24, traffic-to: ["server:22", "agent:22", kubernetes, rancher]}
@@ -13,4 +14,3 @@ kubernetes:
   profile: cis
   air-gap: {folder: /srv/releases, registry: lab.invalid}
   rancher: {version: 2.14.3, hostname: rancher.example.com}
-allow: {kubernetes-snapshots: The lab has no bucket.}
