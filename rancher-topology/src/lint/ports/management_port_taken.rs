@@ -17,13 +17,13 @@ pub(super) const LINT: Lint = Lint {
 security-groups:
   nodes: {inbound: [{port: 22/tcp, from: 203.0.113.0/24}]}
 services:
-  git: {image: gitea/gitea:1.22.3, placement: node, publish: [\"22:2222\"]}
+  git: {image: example/git:1.22.3, placement: node, publish: [\"22:2222\"]}
 ",
     good: "\
 security-groups:
   nodes: {inbound: [{port: 2222/tcp, from: 203.0.113.0/24}]}
 services:
-  git: {image: gitea/gitea:1.22.3, placement: node, publish: [\"2222:2222\"]}
+  git: {image: example/git:1.22.3, placement: node, publish: [\"2222:2222\"]}
 ",
     found: Found::Whole(check),
     ..Lint::DEFAULTS
