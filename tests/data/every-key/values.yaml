@@ -164,7 +164,7 @@ values:
     security-opt: [no-new-privileges]
     mem-limit: [512m]
     mem-reservation: [256m]
-    shm-size: [256m]
+    shm-size: [512m]
     cpus: ["1.5"]
     ulimits: [{nofile: 4096}]
     extra-hosts: ["ldap:10.0.9.5"]
