@@ -1,4 +1,4 @@
-//! The previous render in a folder, which stands for what runs. A default must not change that without a word.
+//! The previous render in a folder, which shows what runs. A new default must not change that silently.
 
 use std::path::Path;
 
@@ -19,43 +19,67 @@ pub(super) fn source(out: &Path, chosen: Option<&str>) -> Result<Option<String>,
     migrated(out, tree::source(out)?, chosen)
 }
 
-/// Like [`source`], for the previous render of the Terraform files.
-pub(super) fn terraform_source(out: &Path, chosen: Option<&str>) -> Result<Option<String>, Failure> {
-    migrated(out, tree::terraform_source(out)?, chosen)
+/// Returns the topology of the previous complete render, if it still loads.
+pub(super) fn topology(out: &Path, chosen: Option<&str>) -> Result<Option<Topology>, Failure> {
+    Ok(source(out, chosen)?.and_then(|text| environment::load_earlier(&text, chosen).ok()))
+}
+
+/// Like [`topology`], for the previous render of the Terraform files.
+pub(super) fn terraform_topology(out: &Path, chosen: Option<&str>) -> Result<Option<Topology>, Failure> {
+    let text = migrated(out, tree::terraform_source(out)?, chosen)?;
+    Ok(text.and_then(|text| environment::load_earlier(&text, chosen).ok()))
 }
 
 fn migrated(out: &Path, text: Option<String>, chosen: Option<&str>) -> Result<Option<String>, Failure> {
-    if tree::container_firewall(out)?.is_some() {
+    if has_present_format(out)? {
         return Ok(text);
     }
     Ok(text.map(|text| environment::migrated(&text, chosen)))
 }
 
-/// Returns the mode to record for a topology.
-pub(super) fn container_firewall(topology: &Topology) -> String {
-    let has_containers = topology.services.iter().any(Service::is_container);
-    if has_containers { topology.container_firewall.to_string() } else { String::new() }
+/// No folder of rancher-gen 0.1 has a record of the mode.
+fn has_present_format(out: &Path) -> Result<bool, Failure> {
+    Ok(tree::container_firewall(out)?.is_some())
+}
+
+/// Records the mode of the container firewall, which also marks the folder as one of the present format.
+pub(super) fn keep_mode(out: &Path, topology: &Topology) -> Result<(), Failure> {
+    Ok(tree::keep_container_firewall(out, &mode_of(topology).map_or_default(|mode| mode.to_string()))?)
+}
+
+/// Returns `None` for a topology without containers.
+fn mode_of(topology: &Topology) -> Option<ContainerFirewall> {
+    topology.services.iter().any(Service::is_container).then_some(*topology.container_firewall)
+}
+
+/// Returns whether the containers of a folder have a firewall, or `None` if it has no containers.
+fn had_firewall(out: &Path, chosen: Option<&str>) -> Result<Option<bool>, Failure> {
+    let outputs = tree::outputs_below(out, "nodes/")?;
+    if !outputs.contains("compose") && !outputs.contains("iptables") {
+        return Ok(None);
+    }
+    Ok(match tree::container_firewall(out)? {
+        Some(mode) if mode.is_empty() => None,
+        Some(mode) => Some(mode != ContainerFirewall::Off.to_string()),
+        // A folder of rancher-gen 0.1 has only its topology file, and a partial one not even that.
+        None => match topology(out, chosen)? {
+            Some(old) => mode_of(&old).map(|mode| mode != ContainerFirewall::Off),
+            None => Some(false),
+        },
+    })
 }
 
 /// Refuses a default that turns the container firewall of a folder on or off.
 pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Result<(), Failure> {
-    let (off, chosen) = (ContainerFirewall::Off.to_string(), topology.environment.as_deref());
-    let outputs = tree::outputs_below(out, "nodes/")?;
-    let before = match tree::container_firewall(out)? {
-        Some(mode) => mode,
-        // A folder of rancher-gen 0.1 has only its topology file, and a partial one not even that.
-        None => (source(out, chosen)?.and_then(|text| environment::load_earlier(&text, chosen).ok()))
-            .map_or_else(|| off.clone(), |old| container_firewall(&old)),
-    };
-    let after = container_firewall(topology);
-    let is_unaffected = before.is_empty()
-        || after.is_empty()
-        || !outputs.contains("compose") && !outputs.contains("iptables");
-    if is_unaffected || !topology.container_firewall.is_assumed() || (before == off) == (after == off) {
+    if !topology.container_firewall.is_assumed() || mode_of(topology).is_none() {
+        return Ok(());
+    }
+    let has_firewall = topology.has_container_firewall();
+    if had_firewall(out, topology.environment.as_deref())?.is_none_or(|before| before == has_firewall) {
         return Ok(());
     }
     let folder = out.display();
-    if after == off {
+    if !has_firewall {
         let message = format!(
             "the containers in {folder} would lose their firewall, because a pool has a Docker before 20.10"
         );
@@ -76,8 +100,9 @@ pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Resul
 ///
 /// Terraform deletes the old rules and creates the new ones in no order, so requests can reach another site meanwhile.
 pub(super) fn stop_moving_listener_rules(out: &Path, chosen: Option<&str>) -> Result<String, Failure> {
-    let text = if tree::container_firewall(out)?.is_none() { terraform_source(out, chosen)? } else { None };
-    if !text.is_some_and(|text| had_rules_by_position(&text, chosen)) {
+    if has_present_format(out)?
+        || !tree::terraform_source(out)?.is_some_and(|text| had_rules_by_position(&text, chosen))
+    {
         return Ok(String::new());
     }
     let path = out.join(STOP_FILE);
@@ -95,7 +120,9 @@ fn had_rules_by_position(text: &str, chosen: Option<&str>) -> bool {
     if written.and_then(|file| file.edition).is_some_and(|edition| *edition >= Edition::E2027) {
         return false;
     }
-    let Ok(old) = environment::load_earlier(text, chosen) else { return false };
+    let Ok(old) = environment::load_earlier(&environment::migrated(text, chosen), chosen) else {
+        return false;
+    };
     let balancers =
         old.load_balancers.iter().filter(|balancer| *balancer.kind == LoadBalancerKind::Application);
     let mut listeners = balancers.flat_map(|balancer| &balancer.listeners);

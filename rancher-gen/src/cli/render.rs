@@ -170,9 +170,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     } else if has_terraform && tree.get("terraform/versions.tf").is_some() {
         tree::keep_terraform_source(&args.out, &source.text)?;
     }
-    // This also marks the folder as one of the present format, which the other nodes are not after `--node`.
+    // After `--node`, the other nodes can still have the format of an earlier release.
     if args.node.is_none() || tree::source(&args.out)?.is_none() {
-        tree::keep_container_firewall(&args.out, &earlier_render::container_firewall(topology))?;
+        earlier_render::keep_mode(&args.out, topology)?;
     }
     super::tell(&(summary(args, &tree, written, &notes) + &restarts));
     // The program ends here, which frees the files faster than dropping each one.
@@ -219,9 +219,7 @@ fn withhold_earlier(
     tree: &mut tree::Tree,
 ) -> Result<(), Failure> {
     let out = &args.out;
-    if let Some(old) = earlier_render::source(out, args.input.environment())?
-        .and_then(|text| environment::load_earlier(&text, args.input.environment()).ok())
-    {
+    if let Some(old) = earlier_render::topology(out, args.input.environment())? {
         output::withhold(&old, tree, |file| {
             file.source.as_ref().is_some_and(|path| project.is_outside(path))
         });
@@ -234,9 +232,7 @@ fn withhold_earlier(
 
 /// Returns notes about stored data that services can no longer find since the previous render.
 fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
-    let Some(old) = earlier_render::source(out, new.environment.as_deref())?
-        .and_then(|text| environment::load_earlier(&text, new.environment.as_deref()).ok())
-    else {
+    let Some(old) = earlier_render::topology(out, new.environment.as_deref())? else {
         return Ok(String::new());
     };
     let data = data::all(&old, new, &data_changes(&old, new));
@@ -245,9 +241,7 @@ fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
 
 /// Returns a warning about the effects of the next `terraform apply`, compared with the previous render.
 fn next_apply(out: &Path, file: &str, new: &Topology, tree: &tree::Tree) -> Result<String, Failure> {
-    let Some(old) = earlier_render::terraform_source(out, new.environment.as_deref())?
-        .and_then(|text| environment::load_earlier(&text, new.environment.as_deref()).ok())
-    else {
+    let Some(old) = earlier_render::terraform_topology(out, new.environment.as_deref())? else {
         let mut files = tree.iter().filter(|(_, file)| file.output == "terraform");
         let differs = files.any(|(path, file)| {
             std::fs::read_to_string(out.join(path.as_str())).is_ok_and(|old| *old != *file.contents)

@@ -43,23 +43,25 @@ pub(super) fn check(
 ) -> Result<Checked, Error> {
     let mut rounds = 1..MOST_ROUNDS;
     let mut closed = BTreeSet::new();
-    let mut firewall = ContainerFirewall::Report;
+    let mut is_firewall_unusable = false;
     loop {
         let mut layout = layout.clone();
         let failure = |error: Box<dyn std::error::Error>| Error::said(Exit::Topology, error.to_string());
         let mut frame = frame(&root["services"], &mut layout).map_err(failure)?;
         close(&mut frame, &closed).map_err(failure)?;
-        frame.container_firewall = Some(firewall.into());
+        if is_firewall_unusable {
+            frame.container_firewall = Some(ContainerFirewall::Off.into());
+        }
         let mut text = Text { out: frame.to_yaml(), entries: Vec::new() };
         text.write(&root, None, 0);
         let report = validate(&text.out);
         let errors: Vec<&Diagnostic> =
             report.findings.iter().filter(|own| own.severity == Severity::Error).collect();
         if let Some(error) = errors.iter().find(|error| error.id == "container-firewall")
-            && firewall != ContainerFirewall::Off
+            && !is_firewall_unusable
         {
             files.doubt(None, format!("{}. So the file has `container-firewall: off`", error.message));
-            firewall = ContainerFirewall::Off;
+            is_firewall_unusable = true;
             continue;
         }
         if rounds.next().is_some()

@@ -120,7 +120,7 @@ pub(super) fn document(
     Ok(file)
 }
 
-/// Starts a topology file. Nobody has declared the connections of a running application, so none is blocked.
+/// Starts a topology file. The connections of a running application are not declared yet, so none is blocked.
 pub(super) fn new_document(name: &str, network: Network) -> Built<Document> {
     let mut file = Document::new(name.parse()?, network);
     file.container_firewall = Some(ContainerFirewall::Report.into());

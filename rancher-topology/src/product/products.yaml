@@ -58,7 +58,7 @@
 #     names tag since  the images as under `images`, a part of their tag, and their first major version with this user
 #     starts-as-root   `true` if the start script takes over the data folders as root, and then changes to the user
 #     skips-mixed-folders  `true` if that script leaves a folder with other files alone, such as `lost+found` on a new disk
-#   logins     words of `command` or `environment` with which the server asks for a login that is made for the internet. Its
+#   logins     words of `command` or `environment` that turn on a login that is made for the internet. The server's
 #              `database` ports are then not private
 #   engines    the engines of `databases` that are this product
 #   without-tls  settings of a client that turn TLS off, each with the setting that turns it on
@@ -2824,7 +2824,11 @@ n8n:
   recognition:
     as-of: 2027-01-08
     images:
-      - {names: [n8nio/n8n], data: [{folder: /home/node/.n8n, unless: [N8N_USER_FOLDER, DB_TYPE=postgresdb]}]}
+      - names: [n8nio/n8n]
+        data:
+          - {folder: /home/node/.n8n, unless: [N8N_USER_FOLDER, DB_TYPE=postgresdb]}
+          # The folder still has the key for the credentials in that database.
+          - {folder: /home/node/.n8n, when: [DB_TYPE=postgresdb], unless: [N8N_USER_FOLDER, N8N_ENCRYPTION_KEY]}
 
 uptime-kuma:
   title: Uptime Kuma

@@ -269,6 +269,18 @@ mod tests {
     }
 
     #[test]
+    fn n8n_stores_data_unless_its_database_and_its_key_are_elsewhere() {
+        for (variables, stores) in [
+            ("N8N_ENCRYPTION_KEY: {secret: KEY}", true),
+            ("DB_TYPE: postgresdb", true),
+            ("DB_TYPE: postgresdb, N8N_ENCRYPTION_KEY: {secret: KEY}", false),
+        ] {
+            let service = format!("image: 'n8nio/n8n:1.100.0', environment: {{{variables}}}");
+            assert_eq!(server(&service), Some(("n8n", stores, false)), "{variables}");
+        }
+    }
+
+    #[test]
     fn dev_inside_a_name_is_not_the_dev_option() {
         let stores = |service| server(service).map(|(_, stores, _)| stores);
         assert_eq!(

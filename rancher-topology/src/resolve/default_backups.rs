@@ -63,13 +63,19 @@ pub(crate) fn find(written: &Document, topology: &Topology) -> Vec<DefaultBackup
 }
 
 fn needs_dump(topology: &Topology, id: ServiceId) -> bool {
-    backups::method(topology, id, None).is_ok() && topology.folders_without_backup(id).next().is_some()
+    backups::method(topology, id, None).is_ok() && has_unsaved_data(topology, id)
+}
+
+fn has_unsaved_data(topology: &Topology, id: ServiceId) -> bool {
+    topology.folders_without_backup(id).next().is_some()
 }
 
 /// Returns why a database with a known dump gets none, and the remedy.
-pub(crate) fn obstacle(topology: &Topology, id: ServiceId) -> Option<(String, String)> {
-    named_or_recognised(topology, id)?.backup.as_ref()?;
-    topology.folders_without_backup(id).next()?;
+pub(crate) fn obstacle(topology: &Topology, id: ServiceId) -> Option<backups::Refusal> {
+    let has_known_dump = named_or_recognised(topology, id).is_some_and(|product| product.backup.is_some());
+    if !has_known_dump || !has_unsaved_data(topology, id) {
+        return None;
+    }
     backups::method(topology, id, None).err()
 }
 

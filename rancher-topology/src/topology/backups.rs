@@ -156,7 +156,7 @@ impl Topology {
         self.all_backups().iter().find(|own| own.service == service)
     }
 
-    /// Returns the backups that have a folder of a service on a node. They can be those of a neighbour that shares it.
+    /// Returns the backups that have a folder of a service on a node. They can belong to a neighbour that shares the folder.
     #[must_use]
     pub fn backup_with(&self, id: ServiceId, node: NodeId, path: &str) -> Option<&Backup> {
         self.all_backups().iter().find(|backup| {

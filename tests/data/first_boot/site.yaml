@@ -1,5 +1,6 @@
 # Two web servers behind a load balancer, and a service with data. No rule allows SSH.
 name: site
+backups: none
 network:
   name: vpc
   provider: aws

@@ -374,7 +374,7 @@ refusals! {
     },
     NoAlerts {
         id: "no-alerts",
-        cause: "Nobody would learn of a failed backup, because the file has neither [`alerts`](../operation/alerts.md) nor `alerts: none`.",
+        cause: "A failed backup would go unnoticed, because the file has neither [`alerts`](../operation/alerts.md) nor `alerts: none`.",
         acceptance: Acceptance::Nothing
     },
 }

@@ -14,7 +14,9 @@ const SHORTEST_IN_BASE64: usize = 8;
 pub(in crate::deploy) struct Mask(Vec<Regex>);
 
 impl Mask {
-    pub(in crate::deploy) fn of<'v>(values: impl IntoIterator<Item = &'v str>) -> Self {
+    pub(in crate::deploy) fn of<'v>(
+        values: impl IntoIterator<Item = &'v str>,
+    ) -> Result<Self, regex_lite::Error> {
         let mut texts = Vec::new();
         for value in values {
             texts.extend(value.lines().map(|line| line.trim().to_owned()));
@@ -27,9 +29,9 @@ impl Mask {
         texts.sort_by_key(|text| std::cmp::Reverse(text.len()));
         let compile = |text: &String| {
             let pattern: String = text.chars().map(forms_of).collect();
-            RegexBuilder::new(&pattern).size_limit(usize::MAX).build().ok()
+            RegexBuilder::new(&pattern).size_limit(usize::MAX).build()
         };
-        Self(texts.iter().filter_map(compile).collect())
+        Ok(Self(texts.iter().map(compile).collect::<Result<_, _>>()?))
     }
 
     pub(in crate::deploy) fn apply(&self, text: &str) -> String {
@@ -73,6 +75,6 @@ fn a_value_is_masked_in_each_encoding() {
     let table = include_str!("../../../../tests/data/masks.tsv");
     for row in table.lines().filter(|row| !row.starts_with('#')) {
         let [value, text, masked] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
-        assert_eq!(Mask::of([value]).apply(text), masked, "{row}");
+        assert_eq!(Mask::of([value]).unwrap().apply(text), masked, "{row}");
     }
 }

@@ -70,7 +70,7 @@ impl Image {
         add_caches(&mut command, input, purpose);
         // An attestation has a time, and turns the image into a list of manifests.
         command.env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1").arg("--file").arg(dockerfile).arg(context);
-        let mask = input.mask();
+        let mask = input.mask()?;
         run(command, &|line| show(&mask.apply(line))).map_err(|reason| {
             format!("{}\nCorrect the cause, and run the same command again", mask.apply(&reason))
         })?;

@@ -67,7 +67,8 @@ impl<'a> Input<'a> {
     }
 
     /// Returns the mask for Docker's output, because a Dockerfile can print its secrets.
-    pub(super) fn mask(&self) -> Mask {
+    pub(super) fn mask(&self) -> Result<Mask, String> {
         Mask::of(self.spec.secrets.values().filter_map(|secret| self.secrets.value(secret)))
+            .map_err(|error| format!("the secrets of the build cannot be masked: {error}"))
     }
 }

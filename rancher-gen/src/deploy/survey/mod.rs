@@ -91,7 +91,7 @@ pub(super) struct Survey {
     pub(super) spans: BTreeMap<String, Vec<ArchiveSpan>>,
     /// True if a node leaves the load balancers of AWS while its services stop.
     pub(super) leaves_aws_balancers: bool,
-    /// True for the nodes of a trial, whose data nobody needs.
+    /// True for the nodes of a trial, whose data is disposable.
     #[serde(default)]
     pub(super) is_trial: bool,
     /// True if the user's checkout lacks the commit of the last deployment.

@@ -56,7 +56,7 @@ forget_former_connections() {
     change bash "$ETC/iptables/traffic.sh" forget "$former"
 }
 
-# The default is for new nodes. On a running one, it would replace each container, and block connections that nobody has declared yet.
+# The default is for new nodes. On a running one, it would replace each container, and block connections that are not declared yet.
 refuse_assumed_container_firewall() {
     if [ -z "$ASSUMES_CONTAINER_FIREWALL" ] || ! live; then return; fi
     if [ "$CONTAINER_FIREWALL_MODE" = off ]; then

@@ -53,7 +53,7 @@ fn has_snapshots(topology: &Topology, id: ServiceId, path: &str) -> bool {
 
 fn without_alerts(topology: &Topology) -> Option<Obstacle> {
     let is_unwatched = topology.backups.is_some() && topology.alerts.is_none() && !topology.needs_no_alerts;
-    let reason = "Nobody would learn of a failed backup.\n\
+    let reason = "A failed backup would go unnoticed.\n\
                   To get a message, write at the top of the file: alerts: {webhook: {secret: HOOK}}\n\
                   If something else watches the backups, write: alerts: none";
     is_unwatched.then(|| Obstacle::new(Refusal::NoAlerts, reason))
