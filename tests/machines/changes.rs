@@ -89,6 +89,8 @@ fn takes_a_new_image(shop: &mut Shop) {
         shop.cluster.run(node, "docker tag lab/servers:1 lab/servers:2");
     }
     let before = shop.started("n-2", "cache");
+    let file = || fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();
+    let old_file = file();
     let mut terminal = shop.cluster.operator.command("script");
     let deploy = r#""$PROGRAM" deploy topology.yaml --ssh-config ssh_config --image app=lab/servers:2"#;
     terminal.args(["-qec", deploy, "/dev/null"]).current_dir(shop.cluster.desk());
@@ -98,10 +100,9 @@ fn takes_a_new_image(shop: &mut Shop) {
     assert_says(&printed, "n-3 0 s replaces app (1 -> 2)");
     assert_says(&printed, "all services stay available");
     assert_says(&printed, "n-3 replaces app (1 -> 2): done");
-    let file = fs::read_to_string(shop.cluster.desk().join("topology.yaml")).unwrap();
     assert_eq!(
-        file,
-        shop.topology.replace("  app:\n    image: lab/servers:1", "  app:\n    image: lab/servers:2")
+        file(),
+        old_file.replace("  app:\n    image: lab/servers:1", "  app:\n    image: lab/servers:2")
     );
     assert_eq!(shop.cluster.run("n-3", "docker inspect -f '{{.Config.Image}}' app"), "lab/servers:2");
     assert_eq!(shop.started("n-2", "cache"), before);
@@ -142,7 +143,7 @@ fn nodes_change(shop: &mut Shop) {
         assert_says(&shop.deploy(""), "n-4 leaves the cluster: removes app, cache");
         assert_eq!(
             shop.cluster.run("n-4", "docker ps -q; ls /etc/rancher-gen /srv | xargs"),
-            "/etc/rancher-gen: secrets.env /srv: cache"
+            "/etc/rancher-gen: iptables /srv: cache"
         );
     });
     shop.cluster.replace("n-3", "10.50.1.13/24");

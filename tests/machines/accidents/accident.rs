@@ -40,11 +40,11 @@ pub(super) fn plan(lab: &mut Lab, new: &Site, words: &str) -> Plan {
 pub(super) fn compare_plans(lab: &mut Lab, with_nodes: &Plan) {
     std::fs::write(lab.cluster.desk().join("old.yaml"), lab.site.topology()).unwrap();
     let without: Plan = serde_json::from_value(lab.ask("plan old.yaml topology.yaml")).unwrap();
-    // The machines have the image from the start.
+    // The machines have the image from the start, and only a machine can tell whether it takes passwords.
     let steps = |plan: &Plan| -> Vec<String> {
         plan.tasks
             .iter()
-            .filter(|task| task.action != "pull")
+            .filter(|task| task.action != "pull" && task.action != "restrict-logins")
             .map(|task| format!("{} {}", task.node, task.description))
             .collect()
     };

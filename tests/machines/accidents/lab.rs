@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::os::unix::process::CommandExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -91,6 +91,7 @@ impl Lab {
 
     pub(super) fn with_disks(disk: Disk, program: PathBuf, site: &Site) -> Self {
         let mut cluster = Cluster::new(&People { operator: "10.50.1.70/24", stranger: "10.50.1.99/24" }, &[]);
+        cluster.makes_decisions = false;
         for (name, address) in NODES {
             cluster.add_with_own_disk(name, &format!("{address}/24"), disk);
             prepare(&cluster, name);
@@ -116,7 +117,10 @@ impl Lab {
     /// Runs `deploy` or `rollback` with options on a site's files. It injects a fault at a point, and repairs it afterwards.
     pub(super) fn run(&mut self, site: &Site, words: &str, trap: Option<(&Point, &Fault)>) -> Ended {
         let desk = self.cluster.desk().to_owned();
-        self.cluster.write(&site.topology());
+        let is_released = self.program != Path::new(env!("CARGO_BIN_EXE_rancher-gen"));
+        self.cluster.write(&if is_released { site.released_file().to_string() } else { site.topology() });
+        // The judge looks at the state that an accident leaves. `--rollback-on-failure` is an operation of its own.
+        let keeps_failure = !is_released && words.starts_with("deploy") && !words.contains("rollback");
         fs::write(desk.join("secrets.env"), site.secrets()).unwrap();
         self.note(&format!("$ rancher-gen {words}    # {site:?}"));
         let mut child = (self.cluster.operator.command(self.program.to_str().unwrap()))
@@ -124,6 +128,7 @@ impl Lab {
             .args(["topology.yaml", "--ssh-config", "ssh_config", "--yes", "--format", "json"])
             .args(words.split_whitespace().skip(1))
             .args(words.starts_with("deploy").then_some("--secrets=secrets.env"))
+            .args(keeps_failure.then_some("--no-rollback"))
             .env("PATH", format!("{}:{}", self.points.folder.display(), std::env::var("PATH").unwrap()))
             .current_dir(&desk)
             .process_group(0)

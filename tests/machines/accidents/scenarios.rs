@@ -116,7 +116,8 @@ fn an_interrupted_reboot_never_takes_two_nodes_down_and_is_finished() {
 
 #[test]
 fn a_move_that_0_1_2_left_unfinished_loses_no_write() {
-    let (old, new) = move_to_first_node();
+    let [old, new] =
+        <[Site; 2]>::from(move_to_first_node()).map(|site| Site { runs_since_a_release: true, ..site });
     let mut lab = Lab::new(released_program("0.1.2"), &old);
     let Accident { point, fault, .. } = power_loss_after_the_copy();
     assert!(lab.run(&new, MOVE, Some((&point, &fault))).fired.is_some());

@@ -33,6 +33,8 @@ pub(super) struct Site {
     pub(super) key: u32,
     /// With backups, `db` has a second folder, `/srv/marks`.
     pub(super) has_backups: bool,
+    /// True if a released program has installed it, without the container firewall.
+    pub(super) runs_since_a_release: bool,
     /// The secrets of the alerts, if the site has some. `side` then also publishes `CLOSED_PORT`.
     pub(super) webhook: Option<String>,
 }
@@ -57,6 +59,7 @@ impl Site {
             job: None,
             key: 0,
             has_backups: false,
+            runs_since_a_release: false,
             webhook: None,
         }
     }
@@ -85,6 +88,23 @@ impl Site {
     }
 
     pub(super) fn topology(&self) -> String {
+        let mut file = self.released_file();
+        if self.has_backups {
+            file["services"]["files"]["backup"] = json!("none");
+        } else {
+            file["backups"] = json!("none");
+        }
+        if self.webhook.is_none() {
+            file["alerts"] = json!("none");
+        }
+        if self.runs_since_a_release {
+            file["container-firewall"] = json!("off");
+        }
+        format!("{file:#}\n")
+    }
+
+    /// Returns the file without the decisions that no release of 0.1 knows.
+    pub(super) fn released_file(&self) -> Value {
         // A firewall must not hide a server that runs on the wrong node.
         let ports = self.nodes.iter().flat_map(|node| SERVICES.map(|(_, port)| format!("{node}:{port}")));
         let ssh: Vec<_> = self.nodes.iter().map(|node| format!("{node}:22")).collect();
@@ -109,7 +129,7 @@ impl Site {
             file["alerts"] = json!({"webhook": {"secret": "HOOK"}, "traffic-to": "operator:8065"});
             file["services"]["side"]["publish"] = json!(["7002:7000", format!("{CLOSED_PORT}:7000")]);
         }
-        format!("{file:#}\n")
+        file
     }
 
     fn services(&self) -> Value {

@@ -90,7 +90,10 @@ fn the_shop_survives_the_loss_of_its_machines_with_every_saved_row() {
         .edited("https://s3.example.com", "http://10.70.7.1:8333")
         .edited("0 * * * *", "@yearly")
         .edited("0 3 * * *", "@yearly")
-        + "alerts: {webhook: {secret: HOOK}, heartbeat: {secret: BEAT}, traffic-to: 'office:8065'}";
+        .edited(
+            "alerts: none",
+            "alerts: {webhook: {secret: HOOK}, heartbeat: {secret: BEAT}, traffic-to: 'office:8065'}",
+        );
     let (hook, nodes) = (cluster.webhook("10.70.8.1:8065"), MACHINES.map(|(name, _)| name));
     fs::write(cluster.desk().join("secrets.env"), hook.secrets() + SECRETS).unwrap();
     cluster.wait_for("s3", ": </dev/tcp/10.70.7.1/8333");

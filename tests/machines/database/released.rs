@@ -11,7 +11,7 @@ use crate::support::tools::run;
 const RUNNING: &str = "systemctl show -p MainPID patroni etcd docker && docker inspect -f '{{.Id}} {{.State.StartedAt}}' web && \
     cat /sys/class/net/rgen-mesh/ifindex && wg show rgen-mesh public-key";
 
-/// The line of the example that a cluster from before the container firewall lacks.
+/// The line that a cluster from before the container firewall lacks.
 const FIREWALL: &str = "container-firewall: enforce\n";
 
 #[test]
@@ -42,7 +42,9 @@ fn three_servers_of_0_1_6_report_and_then_enforce_without_a_lost_order() {
 #[test]
 fn three_servers_of_0_1_6_keep_their_mesh_leader_orders_and_backups() {
     let mut shop = Shop::new();
-    shop.edit(FIREWALL, "");
+    // With these keys, no new default restarts a member.
+    shop.edit(FIREWALL, "edition: 2027\n");
+    shop.edit("backup: \"15 3 * * *\"", "backup: {schedule: \"15 3 * * *\", archive: false}");
     let released = |shop: &Shop, words: &str| run_released(&shop.cluster, "0.1.6", words);
     let running = |shop: &Shop| -> Vec<String> {
         shop.servers.keys().map(|server| shop.cluster.run(server, RUNNING)).collect()

@@ -44,6 +44,7 @@ impl Shop {
         let file = fs::read_to_string(source.join("topology.yaml"))
             .unwrap()
             .replace(&hosts, "HOSTS")
+            .edited("mesh:", "container-firewall: enforce\nmesh:")
             .edited("docker-29", "docker-26")
             .edited("shop@storage.example.com:backups", "root@198.51.100.201:/srv")
             .edited("{secret: HOOK}", "{secret: HOOK}, traffic-to: 'internet:8080'")

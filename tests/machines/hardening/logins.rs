@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use super::{SERVER, server};
 use crate::support::cli::assert_says;
 use crate::support::cluster::Cluster;
+use crate::support::examples::{onto, without_docs};
 use crate::support::wait::eventually;
 
 const FILE: &str = "services: {idle: {run: [sleep, infinity]}}\n";
-const INSTALLER: &str = "/var/lib/rancher-gen/folder/install.sh";
 
 /// `admin` deploys, `anna` also has a key, `bert` has only a password, and `upload` has an exception.
 /// cloud-init writes such a drop-in.
@@ -59,19 +59,19 @@ fn passwords_end_only_after_a_proof_and_with_consent() {
 
     cluster.run("s1", BREAK_KEYS);
     let options = "--user admin --accept password-users";
-    assert_says(
-        &cluster.deploy(&file, options),
-        "s1 still accepts passwords, because the change was not proven",
-    );
+    cluster.deploy_fails(&file, options, "s1 still accepts passwords, because no new login has proven");
     assert_eq!(takes_password(&cluster, "bert"), [true; 2]);
     cluster.run("s1", "rm -r /etc/systemd/system/ssh.service.d && systemctl daemon-reload");
 
     // The operator's connection ends before the confirmation, or the power fails.
-    cluster.run("s1", &format!("{INSTALLER} --logins restrict --way-back 15"));
+    let rendered = cluster.desk().join("rendered");
+    onto(&without_docs(&file).tree, &rendered);
+    let installer = cluster.copy("s1", &rendered);
+    cluster.run("s1", &format!("{installer} --logins restrict --way-back 15"));
     assert_eq!(takes_password(&cluster, "bert"), [false; 2]);
     eventually("the timed rollback", || logs_in(&cluster, "bert", "password"));
-    assert_says(&cluster.run("s1", &format!("! {INSTALLER} --logins confirm 2>&1")), "too late");
-    cluster.run("s1", &format!("{INSTALLER} --logins restrict"));
+    assert_says(&cluster.run("s1", &format!("! {installer} --logins confirm 2>&1")), "too late");
+    cluster.run("s1", &format!("{installer} --logins restrict"));
     cluster.off("s1");
     cluster.on("s1");
     assert_eq!(takes_password(&cluster, "bert"), [true; 2]);

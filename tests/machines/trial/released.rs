@@ -56,6 +56,8 @@ fn take_over_trial_of(version: &str) {
     let before = containers();
 
     laptop.ends_with(0, "status --trial");
+    assert_says(&laptop.ends_with(1, "trial up"), "container-firewall: off");
+    laptop.write("topology.yaml", &format!("container-firewall: off\n{FILE}"));
     assert_says(&laptop.ends_with(1, "trial up --base debian:13-slim"), "another base, debian:13");
     laptop.ends_with(0, "trial up");
     assert_eq!(containers(), before);

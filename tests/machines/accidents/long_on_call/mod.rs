@@ -23,6 +23,7 @@ use crate::support::webhook::Webhook;
 
 const TOPOLOGY: &str = "
 name: club
+container-firewall: enforce
 nodes: {n: {os: debian-12, engine: docker-20.10.24, hosts: {HOSTS}}}
 endpoints:
   operator: {addresses: 10.50.1.70, ports: 8065, traffic-to: 'n:22'}

@@ -108,6 +108,8 @@ impl Site {
             "nodes": {"app": {"os": "debian-12", "engine": "docker-20.10.24", "interfaces": "eth0", "hosts": hosts}},
             "endpoints": {"operator": {"addresses": "10.50.1.70", "traffic-to": "app:22"}},
             "load-balancers": {"sites": {"placement": "app"}},
+            "backups": "none",
+            "alerts": "none",
         });
         let mut web = self.server(json!({"domain": DOMAIN, "https": false}));
         match self.feature {
