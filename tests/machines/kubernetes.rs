@@ -179,7 +179,7 @@ fn a_cluster_is_founded_repaired_upgraded_and_restored() {
     // The agent gets another password than the one in the snapshot, as a new machine would.
     lab.0.run("agent-1", "rm /etc/rancher/node/password");
     let snapshot = printed.split_whitespace().find(|word| word.starts_with("rancher-gen-server")).unwrap();
-    lab.operate("restore", &format!("{snapshot} --secrets first.env --yes"));
+    lab.operate("restore", &format!("{snapshot} --secrets first.env --accept old-secret --yes"));
     lab.assert_nodes(&all, "v1.34.3");
     assert_eq!(lab.kubectl("get configmap order -o jsonpath={.data.item}"), "tea");
     assert_says(&lab.0.deploy(TOPOLOGY, ""), "nothing to do");
