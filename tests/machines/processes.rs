@@ -192,7 +192,8 @@ fn commands_get_their_text_unchanged_and_start_around_containers() {
     let mut site = Site::new(System::Debian12, 1);
     site.copy("docker-20.10.24", &services);
     site.run(&format!("{INSTALL} --no-way-back"));
-    assert_eq!(site.run("cat /tmp/got"), format!("nobody|{0}|{0}|", texts.join("|")));
+    let got = "cat /proc/$(systemctl show --value -p MainPID rancher-gen-run@early)/root/tmp/got";
+    assert_eq!(site.run(got), format!("nobody|{0}|{0}|", texts.join("|")));
     let in_order = "for unit in firewall run@early person run@late; do \
                     systemctl show --value -p ActiveEnterTimestampMonotonic rancher-gen-$unit; done | sort -cnu";
     site.run(in_order);

@@ -36,9 +36,9 @@ fn a_node_of_0_1_1_keeps_its_data_its_processes_and_its_record() {
 
     let on_node = |command: &str| pair.cluster.run("n-1", command);
     on_node("for name in db notes; do docker exec $name sh -c 'echo kept >/data/file' || exit; done");
-    let processes = "docker inspect -f '{{.Name}} {{.Id}} {{.State.StartedAt}}' db notes web && \
-                     pgrep -x dockerd && pgrep -fx '/usr/bin/sleep infinity'";
-    let before = on_node(processes);
+    let containers =
+        "docker inspect -f '{{.Name}} {{.Id}} {{.State.StartedAt}}' db notes web && pgrep -x dockerd";
+    let before = on_node(containers);
 
     let alone = topology.replace("count: 2", "count: 1").replace("placement: n-2", "placement: n-1");
     pair.cluster.refused(&pair.render(&alone), &options, "far moves from n-2 to n-1");
@@ -46,7 +46,10 @@ fn a_node_of_0_1_1_keeps_its_data_its_processes_and_its_record() {
     pair.cluster.deploy_fails(&alone, "", "far has data in /srv/far on n-2");
     let printed = pair.cluster.deploy(&topology, "--skip n-2");
     assert!(!printed.contains("stay available"), "{printed}");
-    assert_eq!(on_node(processes), before);
+    assert_eq!(on_node(containers), before);
+    // The host process has restarted once, for its sandbox.
+    let processes = &format!("{containers} && pgrep -fx '/usr/bin/sleep infinity'");
+    let before = on_node(processes);
 
     // The new container gives the installer work, even if both versions render the same files.
     let more = format!("{topology}  extra: {{placement: n-1, image: 'lab/idle:1'}}\n");

@@ -83,7 +83,7 @@ fn a_new_password_reaches_the_server(cluster: &Cluster) {
     cluster.ends_with(0, "deploy --yes --secrets new.env");
     assert_eq!(ask(cluster, r#"mysql -N -p"it's \\ \"nëw\"""#, "select 1"), "1");
     cluster.run("node", "! docker exec db mysql '-pa $b #c' -e 'select 1'");
-    cluster.ends_with(0, "deploy --yes --secrets secrets.env");
+    cluster.ends_with(0, "deploy --yes --secrets secrets.env --accept old-secret");
 }
 
 /// `more_data` is unusual data that only this kind of server has.

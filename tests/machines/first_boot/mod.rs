@@ -319,7 +319,7 @@ fn stops_at_a_broken_node_and_rolls_back(site: &mut Site) {
     let deploy = "rancher-gen deploy site.yaml --yes --templates templates";
     site.expect(deploy, 1, "--templates templates terraform -chdir=rendered/terraform apply");
     site.apply();
-    site.expect(deploy, 1, "No module named");
+    site.expect(&format!("{deploy} --no-rollback"), 1, "No module named");
     site.expect("rancher-gen rollback site.yaml --yes", 0, "Terraform has applied another version");
     assert_eq!(site.started("n-2"), before);
     site.edit("no.server", "http.server");

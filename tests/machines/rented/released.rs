@@ -7,9 +7,11 @@ use super::{POSTGRES, SITE};
 use crate::released::{assert_replays, run_released};
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, System};
+use crate::support::edit::Edit as _;
 use crate::support::fixtures::released::assert_keeps_keys;
 use crate::support::tools::run;
 
+/// The database has the keys whose defaults are new, so the upgrade replaces no container.
 const FILE: &str = r#"
 name: shop
 acme: https://198.51.100.250:14000/dir
@@ -26,7 +28,8 @@ services:
   migrate: {build: app, job: true, after: db, entrypoint: [sh, -c, "echo run >>/runs/log"], volumes: "/srv/runs:/runs"}
   web: {build: app, after: migrate, domain: shop.example.com, listen: 3000, health: /up, traffic-to: db,
     environment: {PGHOST: db, PGPASSWORD: {secret: DB_PASSWORD}}}
-  db: {image: "postgres:17.6", product: postgresql, volumes: "db:/var/lib/postgresql/data", environment: {POSTGRES_PASSWORD: {secret: DB_PASSWORD}}}
+  db: {image: "postgres:17.6", product: postgresql, volumes: "db:/var/lib/postgresql/data", environment: {POSTGRES_PASSWORD: {secret: DB_PASSWORD}},
+    shm-size: 256m, backup: "@yearly"}
   uploads: {image: "lab/idle:1", volumes: "uploads:/data", backup: {schedule: "@yearly", copy: stopped}}
 "#;
 
@@ -95,6 +98,7 @@ fn take_over_site_of(version: &str) {
     for (words, report) in &reports {
         assert_json(cluster, words, report);
     }
+    cluster.write(&FILE.edited("job: true", "job: true, backup: none"));
     let printed = cluster.ends_with(0, "deploy --yes");
     assert!(!printed.contains("building the image"), "{printed}");
     assert_eq!(starts(), before);
