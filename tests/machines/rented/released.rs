@@ -123,10 +123,15 @@ fn take_over_site_of(version: &str) {
     cluster.ends_with(0, "restore uploads --yes");
     assert_eq!(on_node("docker exec uploads cat /data/file"), "saved");
 
+    // No release reads `backup: none`.
+    cluster.write(FILE);
     assert_says(&released("history"), "restore of uploads done");
-    // The way back to the earlier program stays open. An older installer cannot remove a file of the firewall.
+    // The way back to the earlier program stays open with the earlier file, because that program cannot read the keys
+    // of a version that today's has stored. An older installer cannot remove a file of the firewall.
     if version >= "0.1.6" {
-        released("rollback --yes");
+        edit(1);
+        cluster.commit_source();
+        released("deploy --yes");
         assert_eq!(page("/"), "shop 1");
     }
 }
