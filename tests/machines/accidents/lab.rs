@@ -119,7 +119,7 @@ impl Lab {
         let desk = self.cluster.desk().to_owned();
         let is_released = self.program != Path::new(env!("CARGO_BIN_EXE_rancher-gen"));
         self.cluster.write(&if is_released { site.released_file().to_string() } else { site.topology() });
-        // The judge looks at the state that an accident leaves. `--rollback-on-failure` is an operation of its own.
+        // The judge looks at the state that an accident leaves. A separate operation tests `--rollback-on-failure`.
         let keeps_failure = !is_released && words.starts_with("deploy") && !words.contains("rollback");
         fs::write(desk.join("secrets.env"), site.secrets()).unwrap();
         self.note(&format!("$ rancher-gen {words}    # {site:?}"));
