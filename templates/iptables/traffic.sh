@@ -14,6 +14,8 @@
 # The rows of traffic.list, with spaces between the fields. PORTS is a protocol's number, a first and a last port.
 #   this NODE
 #   host FILE ADDRESS NAMES           ADDRESS can be CONTAINER@DEFAULT or host-gateway@DEFAULT
+#   hosts FILE SERVICE NETWORKS       that file also gets the neighbours in one of these networks, which are numbers with commas
+#   neighbour SERVICE NETWORKS ADDRESS NAMES
 #   services RANGE                    the networks of all services
 #   network RANGE SERVICE
 #   rule SERVICE PORTS DESTINATION    a range, `service:SERVICE`, `node`, `outside` or `internet`
@@ -50,10 +52,36 @@ remember_gateway() {
     if [ "host-gateway ${address%/*}" != "$(cat "$GATEWAY" 2>/dev/null)" ]; then echo "host-gateway ${address%/*}" >"$GATEWAY"; fi
 }
 
+# Prints the rows `host`, with one for each neighbour of each file. A name that the file has already keeps its address.
+host_rows() {
+    awk '
+        function share_network(first, second,    numbers, position) {
+            for (position = split(first, numbers, ","); position > 0; position--) {
+                if (index("," second ",", "," numbers[position] ",")) return 1
+            }
+            return 0
+        }
+        $1 == "host" { print; is_taken[$2, tolower($4)] = 1 }
+        $1 == "hosts" { files[++file_count] = $2; service[$2] = $3; networks[$2] = $4 }
+        $1 == "neighbour" { neighbours[++neighbour_count] = $0 }
+        END {
+            for (neighbour = 1; neighbour <= neighbour_count; neighbour++) {
+                $0 = neighbours[neighbour]
+                for (position = 1; position <= file_count; position++) {
+                    file = files[position]
+                    if ($2 "" == service[file] || !share_network($3, networks[file])) continue
+                    names = ""
+                    for (field = 5; field <= NF; field++) if (!((file, tolower($field)) in is_taken)) names = names " " $field
+                    if (names != "") print "host", file, $4 names
+                }
+            }
+        }' "$TABLE"
+}
+
 # Prints FILE and a line of its text, for each file that has to change. A running container needs the names of the version that it runs.
 # So an address changes only with the containers, and a name goes only after them.
 changed_lines() { # add|update|prune
-    cat "$SITES" "$GATEWAY" 2>/dev/null | awk -v mode="$1" -v table="$TABLE" -v folder="$HOSTS" '
+    { cat "$SITES" "$GATEWAY" 2>/dev/null; host_rows; } | awk -v mode="$1" -v folder="$HOSTS" '
         function names_in(line) { return substr(line, index(line, " ") + 1) }
         function read_old(file,    line) {
             old_count[file] = 0
@@ -64,19 +92,18 @@ changed_lines() { # add|update|prune
             }
             close(folder "/" file)
         }
-        { address_of[$1] = $2 }
+        NF <= 2 { address_of[$1] = $2; next }
+        {
+            file = $2
+            if (!(file in old_count)) read_old(file)
+            is_fixed = split($3, parts, "@") == 1
+            if (!is_fixed) $3 = parts[1] in address_of ? address_of[parts[1]] : parts[2]
+            line = names_in(names_in($0))
+            if (mode == "add" && is_fixed && (file, names_in(line)) in is_old) next
+            text[file] = text[file] file " " line "\n"
+            is_written[file, names_in(line)] = 1
+        }
         END {
-            while ((getline < table) > 0) {
-                if ($1 != "host") continue
-                file = $2
-                if (!(file in old_count)) read_old(file)
-                is_fixed = split($3, parts, "@") == 1
-                if (!is_fixed) $3 = parts[1] in address_of ? address_of[parts[1]] : parts[2]
-                line = names_in(names_in($0))
-                if (mode == "add" && is_fixed && (file, names_in(line)) in is_old) continue
-                text[file] = text[file] file " " line "\n"
-                is_written[file, names_in(line)] = 1
-            }
             for (file in old_count) {
                 for (position = 1; mode != "prune" && position <= old_count[file]; position++) {
                     line = old_line[file, position]
@@ -106,7 +133,7 @@ write_hosts() { # add|update|prune
 
 follow_sites() {
     local containers addresses
-    mapfile -t containers < <(awk '$1 == "host" && sub("@.*", "", $3) && $3 != "host-gateway" && !seen[$3]++ { print $3 }' "$TABLE")
+    mapfile -t containers < <(host_rows | awk 'sub("@.*", "", $3) && $3 != "host-gateway" && !seen[$3]++ { print $3 }')
     # A request to its socket would start a stopped Docker.
     if [ "${#containers[@]}" != 0 ] && systemctl -q is-active docker.service; then
         addresses=$(timeout 10 docker inspect --type=container -f '{{.Name}} {{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "${containers[@]}" 2>/dev/null |

@@ -46,7 +46,7 @@ fn a_wildcard_from_a_secret_is_not_ordered_and_the_proxies_take_turns() {
     ] {
         assert!(file(&tree, &format!("nodes/{path}")).contains(expected), "{path}");
     }
-    assert_says(file(&tree, "ansible/inventory.yaml"), "account key");
+    assert!(tree.get("ansible/site.yaml").is_none());
 }
 
 #[test]

@@ -75,6 +75,6 @@ fn all_replicas_get_the_new_assets_first_even_if_they_have_the_image() {
         )
         .unwrap()
         .notes;
-        assert_eq!(notes.iter().any(|note| note.contains("will refuse to run")), !keys.is_empty());
+        assert_eq!(notes.iter().any(|note| note.contains("there is no playbook")), !keys.is_empty());
     }
 }

@@ -104,7 +104,7 @@ fn an_image_gets_its_name_and_its_way() {
     let found: Vec<_> = services.iter().map(|own| (own.image().unwrap(), own.is_sent_directly())).collect();
     assert_eq!(found, [("shop-web", true), ("ghcr.io/a/a", false), ("shop-web", true)]);
     assert!(!findings(&text).contains("unpinned-image"));
-    assert_says(file(&rendered(&text).tree, "ansible/inventory.yaml"), "only `rancher-gen deploy` builds");
+    assert_says(&rendered(&text).notes.concat(), "only `rancher-gen deploy` builds");
 }
 
 #[test]

@@ -179,10 +179,10 @@ fn the_shop_has_no_findings_and_its_jobs_are_never_down() {
 }
 
 #[test]
-fn the_playbook_stops_for_a_step_that_it_lacks() {
+fn there_is_no_playbook_for_a_step_that_it_lacks() {
     for (keys, stops) in [("job: true", true), ("update-delay: 5s", true), ("schedule: '@daily'", false)] {
         let tree = rendered(&site(&[&format!("j: {{run: j, placement: n, {keys}}}")])).tree;
-        assert_eq!(file(&tree, "ansible/inventory.yaml").contains("has such a step"), stops);
+        assert_eq!(tree.below("ansible/").next().is_none(), stops);
     }
 }
 

@@ -86,7 +86,7 @@ fn the_red_hat_family_gets_settings_for_network_manager() {
 
 #[test]
 fn the_playbook_leaves_kubernetes_to_deploy() {
-    assert_says(file(&rendered(PLAIN).tree, "ansible/inventory.yaml"), "only `rancher-gen deploy`");
+    assert_says(&rendered(PLAIN).notes.concat(), "only `rancher-gen deploy`");
 }
 
 #[test]

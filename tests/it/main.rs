@@ -82,6 +82,7 @@ mod open_ports;
 mod own_lints;
 mod own_templates;
 mod paths;
+mod plain_files;
 mod plan;
 mod plan_states;
 mod probe;

@@ -68,29 +68,30 @@ fn units(tree: &Tree) -> Vec<(String, String, &str)> {
 #[test]
 #[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
 fn the_units_come_with_each_rendered_file_that_they_name() {
-    let absolute_path = Regex::new(r"[ =]-?(/[A-Za-z0-9_./@-]+)").unwrap();
+    let absolute_path = Regex::new(r"[ =]-?(/[A-Za-z0-9_./@-]*[a-z0-9])").unwrap();
     for text in topologies() {
-        let (whole, alone) = (
-            only(&text, &["compose", "rancher", "iptables", "systemd", "install"]).tree,
-            only(&text, &["systemd"]).tree,
-        );
+        let (whole, alone) = (rendered(&text).tree, only(&text, &["systemd"]).tree);
         let mut checked = 0;
-        for (folder, name, unit) in units(&whole) {
-            assert_eq!(file(&alone, &format!("{folder}/{name}")), unit);
+        for (folder, name, unit) in units(&alone) {
             for found in absolute_path.captures_iter(unit) {
-                let in_folder = format!("{folder}/{}", found[1].trim_start_matches("/etc/rancher-gen/"));
-                let is_named = |path: &str| {
-                    path == in_folder
-                        || path.starts_with(&folder) && path.ends_with(&format!("/files{}", &found[1]))
-                };
-                for (path, _) in whole.iter().filter(|(path, _)| is_named(path.as_str())) {
-                    assert!(alone.get(path.as_str()).is_some(), "{name} needs {path}");
+                let in_folder =
+                    found[1].strip_prefix("/etc/rancher-gen/").filter(|name| *name != "secrets.env");
+                let of_process = format!("/files{}", &found[1]);
+                let of_processes = whole
+                    .below(&folder)
+                    .map(|(path, _)| path.to_string())
+                    .filter(|path| path.ends_with(&of_process));
+                for path in of_processes.chain(in_folder.map(|name| format!("{folder}/{name}"))) {
+                    // The manual says that `certificate` needs the installer.
+                    assert!(
+                        alone.get(&path).is_some() || path.contains("/certificates/"),
+                        "{name} needs {path}"
+                    );
                     checked += 1;
                 }
             }
         }
         assert!(checked > 10, "{checked}");
-        assert!(alone.iter().all(|(path, _)| !path.as_str().ends_with("/install.sh")));
     }
 }
 
@@ -99,12 +100,15 @@ fn the_units_come_with_each_rendered_file_that_they_name() {
 fn no_unit_has_a_long_inline_script_or_an_internal_name_in_its_description() {
     let inline_script = Regex::new(r"sh -e?c '([^']*)'").unwrap();
     for text in topologies() {
-        for (_, name, unit) in units(&only(&text, &["systemd"]).tree) {
-            for script in inline_script.captures_iter(unit) {
-                assert!(script[1].len() < 40, "{name}: {}", &script[1]);
+        for (outputs, longest) in [(&["systemd", "install"][..], 40), (&["systemd"], 100)] {
+            for (_, name, unit) in units(&only(&text, outputs).tree) {
+                for script in inline_script.captures_iter(unit) {
+                    assert!(script[1].len() < longest, "{name}: {}", &script[1]);
+                }
+                let description =
+                    unit.lines().find(|line| line.starts_with("Description=")).unwrap_or_default();
+                assert!(!description.contains("person"), "{name}: {description}");
             }
-            let description = unit.lines().find(|line| line.starts_with("Description=")).unwrap_or_default();
-            assert!(!description.contains("person"), "{name}: {description}");
         }
     }
 }
@@ -114,7 +118,7 @@ fn a_note_names_what_the_chosen_outputs_lack() {
     let aws = "name: club\nnetwork: {name: vpc, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}\n\
                nodes: {app: {first-address: 10.0.1.10, os: debian-13, engine: docker-29}}\n";
     let (plain, everything) = (format!("{HEAD}{WEB}"), format!("{HEAD}{EVERYTHING}"));
-    let rows: [(&str, &[&str], &[&str]); 12] = [
+    let rows: [(&str, &[&str], &[&str]); 10] = [
         (&plain, &["compose"], &[]),
         (&plain, &["systemd"], &[]),
         (&plain, &["iptables"], &[]),
@@ -134,23 +138,9 @@ fn a_note_names_what_the_chosen_outputs_lack() {
         (&plain, &["ansible", "compose", "iptables", "systemd", "install"], &[]),
         (
             &everything,
-            &["compose"],
-            &[
-                "compose: the output systemd has what runs outside containers: agent, backup-db, check-backup-db, haproxy",
-            ],
-        ),
-        (
-            &everything,
-            &["systemd"],
-            &[
-                "systemd: only install.sh or `deploy` sets up the account for certificates; backups; alerts; the secrets of backup-db, check-backup-db, migrate; the runs of migrate",
-            ],
-        ),
-        (
-            &everything,
             &["ansible", "compose", "iptables", "systemd", "install"],
             &[
-                "ansible: the playbook will refuse to run: only `rancher-gen deploy` gives all nodes the new assets of web before it replaces a container",
+                "ansible: there is no playbook: only `rancher-gen deploy` gives all nodes the new assets of web before it replaces a container",
             ],
         ),
         (
@@ -203,7 +193,7 @@ fn with_partners(addresses: &[String], servers: &str) -> String {
 #[test]
 fn the_complete_rules_are_the_partial_ones_with_a_jump_and_without_sets() {
     let addresses: Vec<String> = (0..9).map(|number| format!("10.0.8.{}", 2 * number)).collect();
-    let tree = only(&with_partners(&addresses, "app:7000"), &["iptables"]).tree;
+    let tree = only(&with_partners(&addresses, "app:7000"), &["iptables", "install"]).tree;
     let comment = Regex::new(r#" -m comment --comment "[^"]*""#).unwrap();
     for family in [4, 6] {
         let partial = file(&tree, &format!("nodes/a/iptables/chains.v{family}"));
@@ -213,7 +203,7 @@ fn the_complete_rules_are_the_partial_ones_with_a_jump_and_without_sets() {
         let mut expected = Vec::new();
         for line in partial.lines().filter(|line| !line.starts_with('#')) {
             if line.starts_with("-A") && !expected.iter().any(|line: &String| line.starts_with("-A")) {
-                expected.push("-A PREROUTING -j RANCHER-GEN".to_owned());
+                expected.extend(["-F PREROUTING", "-A PREROUTING -j RANCHER-GEN"].map(str::to_owned));
             }
             if line.contains("--match-set") {
                 let rules = addresses.iter().map(|address| {

@@ -110,7 +110,7 @@ fn a_part_of_the_outputs_leaves_no_other_one_stale() {
         assert_eq!(run(&folder, "render club.yaml --out out --only compose --force").code, Some(2));
         let ran = run(&folder, "render club.yaml --out out --only compose");
         assert!(ran.code == Some(0) && ran.err.contains("iptables"), "{ran:?}");
-        let rules = fs::read_to_string(folder.path().join("out/nodes/b/iptables/chains.v4")).unwrap();
+        let rules = fs::read_to_string(folder.path().join("out/nodes/b/iptables/complete/rules.v4")).unwrap();
         assert!(rules.contains("192.0.2.0/24") && !rules.contains("198.51.100."), "{rules}");
         assert_eq!(run(&folder, &format!("render club.yaml --out out --check{first_options}")).code, Some(0));
     }

@@ -19,9 +19,9 @@ const RESTORE: [(&str, &str); 4] = [
     ("v6", "ip6tables-legacy-restore"),
 ];
 
-/// Renders only the `iptables` output.
+/// Renders the firewall in the form that the installer loads.
 fn firewall(text: &str) -> Rendered {
-    let only = Selection { only: vec!["iptables"], node: None };
+    let only = Selection { only: vec!["iptables", "install"], node: None };
     render(&topology(text), &Templates::embedded(), &only).unwrap()
 }
 

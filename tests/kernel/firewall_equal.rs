@@ -66,7 +66,7 @@ impl Host {
     }
 
     fn load(&self, topology: &Topology, node: NodeId) {
-        let selection = Selection { only: vec!["iptables"], node: Some(node) };
+        let selection = Selection { only: vec!["iptables", "install"], node: Some(node) };
         let tree = render(topology, &Templates::embedded(), &selection).unwrap().tree;
         for (path, contents) in tree.iter() {
             if std::path::Path::new(&path.to_string()).extension().is_some_and(|ending| ending == "ipset") {

@@ -9,8 +9,11 @@ use crate::support::cluster::{Cluster, People};
 use crate::support::edit::Edit as _;
 use crate::support::fixtures::readme::one_output_block;
 use crate::support::netns::Namespace;
-use crate::support::tools::feed;
+use crate::support::tools::{feed, run};
 use crate::support::wait::eventually;
+
+#[path = "../../examples/nftables/ruleset.rs"]
+mod nftables_example;
 
 const PEOPLE: People = People { operator: "198.51.100.200/4", stranger: "192.0.2.50/4" };
 
@@ -39,6 +42,8 @@ fn in_folder(commands: &str) -> String {
 
 fn reboot(cluster: &mut Cluster) {
     cluster.off(NODE);
+    // A real boot also empties the kernel's tables.
+    run(cluster.machines[NODE].network.command("nft").args(["flush", "ruleset"]));
     cluster.on(NODE);
 }
 
@@ -52,9 +57,13 @@ fn await_port(client: &Namespace, address: &str, port: u16) {
     eventually(&format!("a connection to {address}:{port}"), || connects(client, address, port));
 }
 
+fn without_container_firewall() -> String {
+    format!("container-firewall: off\n{}", one_output_block("yaml file=shop.yaml", 0))
+}
+
 #[test]
 fn compose_runs_the_container_and_keeps_its_volume() {
-    let mut cluster = node_with("compose", &one_output_block("yaml file=shop.yaml", 0));
+    let mut cluster = node_with("compose", &without_container_firewall());
     cluster.run(NODE, &in_folder(&one_output_block("sh compose", 0)));
     await_port(&cluster.stranger, V4, 8080);
     cluster.run(NODE, "docker exec web sh -c 'echo kept >/usr/share/nginx/html/page'");
@@ -65,24 +74,83 @@ fn compose_runs_the_container_and_keeps_its_volume() {
     assert_eq!(cluster.run(NODE, "docker exec web cat /usr/share/nginx/html/page"), "kept");
 }
 
+/// `worker` starts only once `cache` is healthy, and only it may connect there. Both are the stand-in for nginx.
+const MORE_SERVICES: &str = r#"
+  cache:
+    image: nginx:1.29.1
+    listen: 80
+    health: {probe: {http: {port: 80, path: /}}, interval: 1s}
+    volumes: /srv/cache:/cache
+    volume-owner: "1234:1234"
+  worker:
+    image: nginx:1.29.1
+    after: cache
+    traffic-to: cache
+    environment: {TOKEN: {secret: TOKEN}}
+    secrets: [TOKEN]
+  report:
+    image: nginx:1.29.1
+    schedule: daily
+    traffic-to: cache
+    entrypoint: [python3, -c, "import socket; socket.create_connection(('cache', 80), 5)"]
+  agent:
+    run: [/bin/sleep, infinity]
+    user: nobody
+    data: /var/lib/agent
+    files: {/etc/agent.conf: {text: "key = ${{ secret TOKEN }}", mode: "0600", owner: nobody}}
+"#;
+
 #[test]
-fn the_units_run_the_container_the_process_and_the_firewall() {
-    let mut cluster = node_with("systemd", &one_output_block("yaml file=shop.yaml", 0));
-    for position in 0..2 {
-        cluster.run(NODE, &in_folder(&one_output_block("sh systemd", position)));
-    }
+fn the_plain_files_run_the_services_behind_both_firewalls_also_after_a_reboot() {
+    let topology = one_output_block("yaml file=shop.yaml", 0) + &MORE_SERVICES[1..];
+    let mut cluster = node_with("systemd", &topology);
+    cluster.run(NODE, &in_folder(&one_output_block("sh systemd", 0)));
+    cluster.run(NODE, "echo TOKEN=first >/etc/rancher-gen/secrets.env");
+    let refusal = "! systemctl start rancher-gen-run@agent && systemctl stop rancher-gen-run@agent";
+    cluster.run(NODE, &format!("{refusal} && echo 'key = first' >/etc/agent.conf"));
+    cluster.run(NODE, &in_folder(&one_output_block("sh systemd", 1)));
     // The package enables its unit, and the lab's system has undone that.
     cluster.run(NODE, "systemctl enable prometheus-node-exporter");
+
     let assert_works = |cluster: &Cluster| {
         await_port(&cluster.stranger, V4, 8080);
         await_port(&cluster.operator, V4, 9200);
         assert!(!connects(&cluster.stranger, V4, 9200));
-        cluster.run(NODE, "systemctl start rancher-gen-guard@node");
-        assert_eq!(cluster.run(NODE, "systemctl list-units --failed --no-legend 'rancher-gen*'"), "");
+        cluster.wait_for(
+            NODE,
+            "systemctl is-active shop-containers rancher-gen-run@agent | uniq | grep -cx active",
+        );
+        cluster.wait_for(NODE, &connection("worker", "cache", 80));
+        let cache = cluster.run(NODE, "docker exec worker sh -c 'grep cache /etc/hosts' | cut -f1");
+        for (client, host, port) in [("web", cache.as_str(), 80), ("worker", V4, 9200), ("worker", V4, 8080)]
+        {
+            cluster.run(NODE, &format!("! {}", connection(client, host, port)));
+        }
+        cluster.run(NODE, "systemctl start rancher-gen-job@report");
+        assert_eq!(cluster.run(NODE, "systemctl list-units --failed --no-legend 'rancher-gen*' 'shop*'"), "");
     };
     assert_works(&cluster);
+    let owners = cluster
+        .run(NODE, "stat -c %u /srv/cache; stat -c %U /var/lib/agent; stat -c '%U %a' /etc/agent.conf");
+    assert_eq!(owners, "1234\nnobody\nnobody 600");
+    assert_eq!(cluster.run(NODE, "docker inspect -f {{.State.Health.Status}} cache"), "healthy");
+
+    let rules = "iptables-save | grep -c -e ^-A";
+    let (before, web) = (cluster.run(NODE, rules), cluster.run(NODE, "docker inspect -f {{.Id}} web"));
+    cluster.run(NODE, "echo TOKEN=second >/etc/rancher-gen/secrets.env");
+    cluster.run(NODE, "systemctl reload rancher-gen-firewall shop-containers");
+    assert_eq!(cluster.run(NODE, "docker exec worker cat /run/secrets/TOKEN"), "second");
+    assert_eq!((cluster.run(NODE, rules), cluster.run(NODE, "docker inspect -f {{.Id}} web")), (before, web));
+
     reboot(&mut cluster);
     assert_works(&cluster);
+}
+
+/// Returns a command that succeeds if a container can open a connection.
+fn connection(client: &str, host: &str, port: u16) -> String {
+    format!(
+        "docker exec {client} python3 -c \"import socket; socket.create_connection(('{host}', {port}), 2)\" 2>/dev/null"
+    )
 }
 
 /// Two published ports, and two of the host. The topology opens 8080 to all, 9200 to the operator, and 7000 to the stranger.
@@ -95,19 +163,19 @@ done";
 
 #[test]
 fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
-    // So many addresses would be an ipset for firewall.sh.
+    // So many addresses would be an ipset for the installer.
     let hosts: Vec<String> =
         (0..12).map(|number| format!("p{number}: 192.0.2.{}", 50 + 2 * number)).collect();
     let pool = format!(
         "allow: {{public-node-traffic: A test}}\nnodes:\n  partners: {{os: debian-13, engine: none, traffic-to: 'app:7000', hosts: {{{}}}}}",
         hosts.join(", ")
     );
-    let topology = one_output_block("yaml file=shop.yaml", 0)
+    let topology = without_container_firewall()
         .edited("nodes:", &pool)
         .edited("publish:", "placement: app, publish:")
         .edited("unit:", "placement: app\n    unit:");
     let mut cluster = node_with("iptables", &topology);
-    cluster.run(NODE, &in_folder(&format!("grep match-set iptables/chains.v4\n{SERVERS}")));
+    cluster.run(NODE, SERVERS);
     cluster.stranger.address("eth0", "2001:db8::50/64");
     let add_ipv6 = |cluster: &Cluster| cluster.machines[NODE].network.address("eth0", "2001:db8::17/64");
     add_ipv6(&cluster);
@@ -152,4 +220,12 @@ fn the_complete_rules_filter_beside_docker_and_after_a_reboot() {
     // The same probes succeed without the rules, so those were the cause.
     cluster.run(NODE, "iptables -t mangle -F PREROUTING && ip6tables -t mangle -F PREROUTING");
     assert_open(&cluster);
+
+    let topology = crate::support::examples::topology(&topology);
+    let ruleset = nftables_example::inbound(&topology, topology.node_named(NODE).unwrap());
+    // The second time, it has to replace its own tables.
+    for _ in 0..2 {
+        feed(cluster.machines[NODE].network.command("nft").args(["-f", "-"]), &ruleset);
+    }
+    assert_filters(&cluster);
 }

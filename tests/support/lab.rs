@@ -171,7 +171,7 @@ impl Lab {
     pub fn render(&self, document: &str) {
         let topology = topology(document);
         let node = topology.node_ids().find(|id| topology[*id].name.as_str() == "mgmt-host-1");
-        let selection = Selection { only: vec!["iptables"], node };
+        let selection = Selection { only: vec!["iptables", "install"], node };
         let tree = render(&topology, &Templates::embedded(), &selection).unwrap().tree;
         let force = Options { force: true, scope: &|_, _| true };
         write(&tree, &self.folder.path().join("out"), &force).unwrap();

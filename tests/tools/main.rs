@@ -50,6 +50,7 @@ mod open_ports;
 mod packages;
 mod page;
 mod pipelines;
+mod plain_files;
 mod plan;
 mod processes;
 mod products;

@@ -31,7 +31,6 @@ pub(super) const DECISIONS: &str = "ansible/decisions.py.j2";
 #[derive(Serialize)]
 struct Inventory {
     topology: String,
-    needs_deploy: Option<String>,
     nodes: Vec<Node>,
 }
 
@@ -96,6 +95,12 @@ impl Output for Ansible {
 
     fn cluster(&self, cx: &Context<'_>, out: &mut Rendering) -> Result<(), RenderError> {
         let topology = cx.topology;
+        // The manual also uses this script by itself, to replace a node.
+        drain(cx, out)?;
+        if let Some(reason) = needs_deploy(topology) {
+            out.note(format!("ansible: there is no playbook: {reason}"));
+            return Ok(());
+        }
         let peers = rollout::peers(topology);
         let node = |id: NodeId| Node {
             name: topology[id].name.to_string(),
@@ -127,14 +132,9 @@ impl Output for Ansible {
         };
         let view = Inventory {
             topology: topology.name.to_string(),
-            needs_deploy: needs_deploy(topology),
             nodes: rollout::order(topology).into_iter().map(node).collect(),
         };
-        if let Some(reason) = &view.needs_deploy {
-            out.note(format!("ansible: the playbook will refuse to run: {reason}"));
-        }
         out.template(cx, "ansible/inventory.yaml", "ansible/inventory.yaml.j2", &view)?;
-        drain(cx, out)?;
         for file in FILES {
             out.file(
                 &format!("ansible/{file}"),

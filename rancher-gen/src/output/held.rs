@@ -19,10 +19,9 @@ fn needed_data(topology: &Topology, instance: InstanceId) -> BTreeSet<ServiceId>
     if *topology.deploy != Deploy::SystemsManager {
         return found;
     }
-    let neighbours = topology.instances_on(topology[instance].node);
     while let Some(id) = next.pop() {
         let service = &topology[id];
-        let is_here = neighbours.iter().any(|other| topology[*other].service == id);
+        let is_here = topology.instance_on(id, topology[instance].node).is_some();
         if is_here && service.started_by == StartedBy::Person && found.insert(id) {
             next.extend(&service.after);
             if let ServiceNetwork::Of(owner) = service.network {
@@ -34,15 +33,20 @@ fn needed_data(topology: &Topology, instance: InstanceId) -> BTreeSet<ServiceId>
     found
 }
 
-/// Returns whether the units and scripts of an instance have to respect the node's list of held services.
-pub(super) fn can_be_held(topology: &Topology, instance: InstanceId) -> bool {
-    let service = &topology[topology[instance].service];
-    let takes_turns = || {
-        service.started_by == StartedBy::Person
-            && !service.is_job()
-            && has_rounds(topology, topology[instance].node)
+/// Returns whether the units and scripts of any of these instances have to respect their node's list of held services.
+pub(super) fn can_be_held(topology: &Topology, instances: &[InstanceId]) -> bool {
+    let service_of = |instance: &InstanceId| &topology[topology[*instance].service];
+    let waits = |instance: &InstanceId| {
+        !service_of(instance).awaits.is_empty() || !needed_data(topology, *instance).is_empty()
     };
-    !service.awaits.is_empty() || takes_turns() || !needed_data(topology, instance).is_empty()
+    let can_take_turns = |instance: &&InstanceId| {
+        service_of(instance).started_by == StartedBy::Person && !service_of(instance).is_job()
+    };
+    instances.iter().any(waits)
+        || instances
+            .iter()
+            .find(can_take_turns)
+            .is_some_and(|instance| has_rounds(topology, topology[*instance].node))
 }
 
 /// Renders `needs.list`. Each line has a container, process or job, a tab, and a service whose data it needs.

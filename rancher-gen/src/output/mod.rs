@@ -5,6 +5,9 @@
 // A built-in output passes a view (plain serialisable data) to its templates. It consists of a submodule, its templates
 // and an entry in `built_in`. `systemd` and `rancher` use `compose`, and `install` uses `compose`, `systemd` and
 // `haproxy`. `ansible` and Terraform's `setup` use `compose` and `install`.
+//
+// The plain files and the installer's come from the same views and templates. `Context::is_plain` leaves out what only the
+// installer needs, and writes down what it would do on the node.
 
 pub(crate) mod ansible;
 mod charts;
@@ -19,6 +22,7 @@ pub(crate) mod iptables;
 pub(crate) mod jobs;
 pub(crate) mod map;
 mod needs_deploy;
+mod plain_limits;
 pub(crate) mod probe;
 pub(crate) mod rancher;
 mod readme;
@@ -28,6 +32,7 @@ mod selection;
 pub(crate) mod ssh;
 pub(crate) mod systemd;
 pub(crate) mod terraform;
+mod tmpfiles;
 
 use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +40,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use rancher_topology::flow::FlowGraph;
 use rancher_topology::lint::{Allowed, Report};
+use rancher_topology::policy::containers::AddressClasses;
+use rancher_topology::policy::firewall::Firewall;
 use rancher_topology::policy::{HostPolicy, SecurityPolicy, host_policies};
 use rancher_topology::topology::{ConfigFile, NodeId};
 use rancher_topology::{Severity, Topology};
@@ -110,8 +117,11 @@ pub struct Context<'t> {
     pub templates: &'t Templates,
     /// `true` if a node's folder must be self-contained, with copies of the files that nodes normally share.
     pub standalone: bool,
+    /// `true` if the selection lacks `install`, so that the files of a node have to work with their usual programs alone.
+    is_plain: bool,
     /// The result of the validation, if the caller has one.
     report: Option<&'t Report>,
+    address_classes: AddressClasses,
     shared: Mutex<BTreeMap<&'static str, Arc<str>>>,
     made: Mutex<BTreeMap<TypeId, Arc<dyn Any + Send + Sync>>>,
 }
@@ -149,7 +159,13 @@ impl Context<'_> {
         Ok(new)
     }
 
-    /// Returns the rules of a node's host firewall.
+    /// Returns the whole firewall of a node, which the output `iptables` prints.
+    #[must_use]
+    pub fn firewall(&self, node: NodeId) -> Firewall {
+        Firewall::of(self.topology, self.flows, self.host(node), &self.address_classes, node)
+    }
+
+    /// Returns the declared inbound rules of a node.
     #[must_use]
     pub fn host(&self, node: NodeId) -> &HostPolicy {
         &self.hosts[self.topology[node].pool.position()]
@@ -342,7 +358,9 @@ pub(crate) fn render_despite_errors(
 /// Only `serve` shows their text. It also gets the documentation of the cluster, and the user's configuration files are withheld.
 fn files_of(report: &Report, templates: &Templates, nodes: &[NodeId], is_served: bool) -> Tree {
     let mut all = Rendering::default();
-    let Some(cx) = Inputs::of(report).map(|inputs| inputs.context(templates, false)) else { return all.tree };
+    let Some(cx) = Inputs::of(report).map(|inputs| inputs.context(templates, &Selection::default())) else {
+        return all.tree;
+    };
     for output in built_in().into_iter().filter(|output| output.name() != docs::Docs.name()) {
         all.output = output.name();
         let _ = output
@@ -372,7 +390,7 @@ impl<'t> Inputs<'t> {
         Some(Self { topology: report.topology.as_ref()?, flows, policy, report: Some(report) })
     }
 
-    fn context(&self, templates: &'t Templates, standalone: bool) -> Context<'t> {
+    fn context(&self, templates: &'t Templates, selection: &Selection) -> Context<'t> {
         let Self { topology, flows, policy, report } = *self;
         Context {
             topology,
@@ -381,8 +399,10 @@ impl<'t> Inputs<'t> {
             policy,
             hosts: host_policies(topology, policy),
             templates,
-            standalone,
+            standalone: selection.node.is_some(),
+            is_plain: selection.is_plain(),
             report,
+            address_classes: AddressClasses::of(topology),
             shared: Mutex::default(),
             made: Mutex::default(),
         }
@@ -395,7 +415,7 @@ fn render_all(
     selection: &Selection,
     added: &[&dyn Output],
 ) -> Result<Rendered, RenderError> {
-    let (topology, cx) = (inputs.topology, inputs.context(templates, selection.node.is_some()));
+    let (topology, cx) = (inputs.topology, inputs.context(templates, selection));
     let outputs = selection.outputs(added)?;
     let nodes: Vec<NodeId> = match selection.node {
         Some(node) if node.position() >= topology.nodes.len() => {
@@ -415,6 +435,9 @@ fn render_all(
         whole.notes.extend(part.notes);
     }
     whole.notes.extend(selection.notes(topology));
+    if selection.is_plain() {
+        whole.notes.extend(plain_limits::notes(&cx, selection));
+    }
     if selection.node.is_none() && selection.has(docs::Docs.name()) {
         // The page links to the other files, so it comes last.
         whole.output = docs::Docs.name();

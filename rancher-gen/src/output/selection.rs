@@ -1,10 +1,8 @@
 //! The choice of outputs, and what a part of the outputs needs from the others.
 
-use std::collections::BTreeSet;
-
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider};
-use rancher_topology::topology::{NodeId, Service};
+use rancher_topology::topology::NodeId;
 
 use super::docs::many;
 use super::{Output, RenderError, built_in, install};
@@ -20,8 +18,9 @@ const FOR_NODES: [&str; 4] = ["compose", "iptables", "systemd", "install"];
 pub struct Selection {
     /// The names of the outputs. Empty means all. An unknown name is an error.
     ///
-    /// Without `install`, `systemd` brings along the files that its units name. [`Rendered::notes`](super::Rendered::notes)
-    /// says what else the chosen outputs need.
+    /// Without `install`, the files of the nodes are plain: they work with Compose, systemd and `iptables-restore` alone.
+    /// `systemd` then brings along the files that its units name, and [`Rendered::notes`](super::Rendered::notes) names each
+    /// key that has no effect.
     pub only: Vec<&'static str>,
     /// If set, only this node's folder is rendered, and it is self-contained.
     pub node: Option<NodeId>,
@@ -45,6 +44,10 @@ impl Selection {
         self.only.is_empty()
             || self.only.contains(&output)
             || self.has_units_alone() && NEEDED_BY_UNITS.contains(&output)
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        !self.has("install")
     }
 
     /// With `install`, a missing output is a choice: the installer leaves out the firewall's units if there are no rules.
@@ -96,81 +99,17 @@ impl Selection {
                 "ansible: it installs the nodes' folders, which also need the outputs {missing}"
             ));
         }
-        if topology.has_container_firewall() && self.has("compose") != self.has("iptables") {
-            notes.push("the containers need both outputs compose and iptables, and firewall.sh has to load the rules. To use one alone, write `container-firewall: off`".to_owned());
-        }
         if self.has("install") {
             notes.push(format!("install: for a complete node, install.sh also needs the outputs {missing}"));
-            return notes;
         }
-
-        let services = self.services(topology);
-        if self.has("systemd") {
-            let steps = steps_of_the_installer(topology, &services);
-            if !steps.is_empty() {
-                notes.push(format!("systemd: only install.sh or `deploy` sets up {}", steps.join("; ")));
-            }
-        } else if self.has("compose") {
-            let processes = names(&services, |service| service.process().is_some());
-            if !processes.is_empty() {
-                notes.push(format!(
-                    "compose: the output systemd has what runs outside containers: {processes}"
-                ));
-            }
-            if topology.rancher_1.is_some() && !self.has("rancher") {
-                notes.push("compose: the cluster manager also needs the output rancher".to_owned());
-            }
+        let has_part_of_firewall = self.has("compose") || self.has("iptables");
+        let has_whole_firewall = self.has("compose") && self.has("iptables") && self.has("systemd");
+        if topology.has_container_firewall() && has_part_of_firewall && !has_whole_firewall {
+            notes.push("the firewall for containers needs the outputs compose, iptables and systemd: without them, services cannot reach each other, or reach everything. To use a part, write `container-firewall: off`".to_owned());
         }
-        let built = names(&services, |service| service.build().is_some());
-        if self.has("compose") && !built.is_empty() {
-            notes.push(format!(
-                "compose: only `deploy` builds images, so bring those of {built} to the nodes yourself"
-            ));
+        if topology.rancher_1.is_some() && self.has("compose") && !self.has("rancher") {
+            notes.push("compose: the cluster manager also needs the output rancher".to_owned());
         }
         notes
     }
-
-    fn services<'t>(&self, topology: &'t Topology) -> Vec<&'t Service> {
-        let is_here = |service: &&Service| self.node.is_none_or(|node| service.placement.contains(&node));
-        topology.services.iter().filter(is_here).collect()
-    }
-}
-
-/// Returns the features that need more than their files in the right places.
-fn steps_of_the_installer(topology: &Topology, services: &[&Service]) -> Vec<String> {
-    let features = [
-        (topology.kubernetes.is_some(), "Kubernetes"),
-        (topology.wireguard.is_some(), "the keys of the mesh"),
-        (!topology.database_clusters.is_empty(), "the members of databases"),
-        (topology.acme.is_some(), "the account for certificates"),
-        (topology.backups.is_some(), "backups"),
-        (topology.alerts.is_some(), "alerts"),
-    ];
-    let mut steps = Vec::new();
-    for (is_used, feature) in features {
-        if is_used {
-            steps.push(feature.to_owned());
-        }
-    }
-    let with_certificate = names(services, |service| service.certificate.is_some());
-    if !with_certificate.is_empty() {
-        steps.push(format!("the certificates of {with_certificate}"));
-    }
-    // Compose passes the secrets of the other containers.
-    let with_secrets = names(services, |service| {
-        (service.process().is_some() || service.is_job()) && service.secrets().next().is_some()
-    });
-    if !with_secrets.is_empty() {
-        steps.push(format!("the secrets of {with_secrets}"));
-    }
-    let waiting = names(services, Service::runs_once);
-    if !waiting.is_empty() {
-        steps.push(format!("the runs of {waiting}"));
-    }
-    steps
-}
-
-fn names(services: &[&Service], is_named: impl Fn(&Service) -> bool) -> String {
-    let named = services.iter().filter(|service| is_named(service));
-    many::some(named.map(|service| service.name.as_str()).collect::<BTreeSet<_>>())
 }

@@ -76,14 +76,24 @@ const PROTECTIONS: &[Protection] = &[
     Protection { templates: BALANCER, text: "source_ip", loss: "a site with `clients` is open to all" },
     Protection { templates: BALANCER, text: "response = {", loss: "a closed site stays open" },
     Protection {
-        templates: &["iptables/rules.v4.j2", "iptables/containers.v4.j2"],
+        templates: &["iptables/rules.v4.j2", "iptables/table.v4.j2"],
         text: "-j RANCHER-GEN-OUT",
         loss: "containers ignore `container-firewall`",
     },
     Protection {
-        templates: &["iptables/rules.v6.j2"],
+        templates: &["iptables/rules.v6.j2", "iptables/table.v4.j2"],
         text: "-i br-rg+",
         loss: "containers get past `container-firewall` with IPv6",
+    },
+    Protection {
+        templates: &["iptables/rules.v4.j2", "iptables/table.v4.j2"],
+        text: "-A PREROUTING",
+        loss: "the complete file filters nothing",
+    },
+    Protection {
+        templates: &["iptables/rules.v6.j2", "iptables/table.v4.j2"],
+        text: "-A PREROUTING",
+        loss: "the complete file filters nothing",
     },
     Protection {
         templates: &["iptables/firewall.conf.j2"],

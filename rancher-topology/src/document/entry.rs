@@ -349,6 +349,10 @@ pub struct Database {
     /// The storage size in GiB; not for caches. Default: 20.
     #[serde(default)]
     pub storage: Option<Spanned<u32>>,
+    /// The size in GiB up to which RDS enlarges the storage when it is nearly full. It must exceed `storage` by a tenth.
+    /// By default, the storage does not grow.
+    #[serde(default)]
+    pub max_storage: Option<Spanned<u32>>,
     /// The connection limit; not for caches. Default: 50 per node, but at least 151 and at most 100,000. For
     /// instance classes of the families t, m and r with more than 4 GiB of memory, the default is at least
     /// one connection per 24 MiB, up to 12,000. For PostgreSQL, RDS derives the default from the memory.

@@ -61,7 +61,7 @@ pub struct Network {
     /// `[s3, systems-manager, ecr]`.
     #[serde(default)]
     pub vpc_endpoints: OneOrMany<Spanned<VpcEndpoint>>,
-    /// The id of an existing VPC. Terraform then only reads the network, and `nat` and `vpc-endpoints`
+    /// The id of an existing VPC, or a variable for it: `var.vpc_id`. Terraform then only reads the network, and `nat` and `vpc-endpoints`
     /// describe the VPC's existing gateways and endpoints.
     #[serde(default)]
     pub id: Option<Spanned<ResourceId>>,
@@ -160,7 +160,7 @@ pub struct Subnet {
     /// Former names, oldest first. Terraform keeps the subnet and its nodes.
     #[serde(default)]
     pub renamed_from: OneOrMany<Spanned<Name>>,
-    /// The subnet's id in an existing VPC.
+    /// The subnet's id in an existing VPC, or a variable for it: `var.data_a_id`.
     #[serde(default)]
     pub id: Option<Spanned<ResourceId>>,
 }

@@ -167,4 +167,10 @@ pub struct DataDisk {
     /// The number of daily snapshots that AWS keeps, or 0 for none. Default: 7.
     #[serde(default)]
     pub snapshots: Option<Spanned<u32>>,
+    /// The operations per second, from 3000 to 80000, and above 3000 at most 500 for each GiB. AWS starts a disk with 3000.
+    #[serde(default)]
+    pub iops: Option<Spanned<u32>>,
+    /// The MiB per second, from 125 to 2000, and at most a quarter of `iops`. AWS starts a disk with 125.
+    #[serde(default)]
+    pub throughput: Option<Spanned<u32>>,
 }

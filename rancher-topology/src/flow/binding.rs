@@ -95,7 +95,7 @@ pub(crate) fn services_at(
     ports: Ports,
 ) -> Vec<PortBinding> {
     let mut bindings = Vec::new();
-    for id in topology.service_ids() {
+    for id in topology.candidates_at(ports.range.first(), ports.range.last()) {
         let service = &topology[id];
         let open_here = || service.placement.iter().any(|node| on(*node));
         if service.network == ServiceNetwork::Host {
@@ -128,7 +128,7 @@ pub(crate) fn services_at(
 /// Returns the listeners and inbound tunnels on `ports` in the namespace of `owner`. Falls back to `owner` itself.
 fn behind(topology: &Topology, owner: ServiceId, ports: Ports) -> Vec<(PortRange, PortOwner)> {
     let mut found = Vec::new();
-    for other in topology.service_ids().filter(|other| topology.namespace_service(*other) == owner) {
+    for other in topology.services_in_namespace(owner) {
         for container in topology[other].listen.iter().filter_map(|own| shared(*own, ports)) {
             found.push((container, PortOwner::Published { service: other, container, listens: true }));
         }

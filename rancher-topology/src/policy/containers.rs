@@ -58,8 +58,7 @@ pub enum ContainerDestination {
 
 impl ContainerDestination {
     /// Returns whether the packets stay on the client's node. These destinations come first in the order.
-    #[must_use]
-    pub const fn is_on_own_node(&self) -> bool {
+    pub(crate) const fn is_on_own_node(&self) -> bool {
         matches!(self, Self::Containers(_) | Self::OwnNode)
     }
 }
@@ -127,8 +126,7 @@ pub fn container_rules(
 ) -> Vec<ContainerRule> {
     let owner = topology.namespace_service(service);
     let mut rules = RuleList { topology, owner, node, rules: Vec::new() };
-    let neighbours = topology.instances_on(node).iter().map(|instance| topology[*instance].service);
-    for client in neighbours.filter(|client| topology.namespace_service(*client) == owner) {
+    for client in topology.namespace_members(owner, node) {
         for flow in flows.from(FlowEndpoint::Service(client)).filter(|flow| flow.has_known_ports(topology)) {
             rules.add_flow(flow);
         }

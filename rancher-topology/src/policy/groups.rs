@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::{IpNet, Ipv4Net};
 
+use super::purpose::Purpose;
 use crate::document::Scheme;
 use crate::flow::{FlowEndpoint, FlowGraph, Wire};
 use crate::scalar::{Name, Peer, Ports, Text, Traffic};
@@ -131,8 +132,7 @@ impl SecurityPolicy {
         let mut policy = Self { groups: Vec::new(), of_members: BTreeMap::new() };
         policy.stated(topology);
         policy.assumed(topology);
-        let wires = flows.wires(topology);
-        policy.fill(topology, &wires);
+        policy.fill(topology, &Purpose::of_wires(topology, flows));
         policy.allow_vrrp(topology);
         policy
     }
@@ -231,16 +231,16 @@ impl SecurityPolicy {
     }
 
     /// Derives from the flows the rules that the file does not set.
-    fn fill(&mut self, topology: &Topology, wires: &[Wire]) {
+    fn fill(&mut self, topology: &Topology, wires: &BTreeMap<Wire, Purpose>) {
         let ports = |wire: &Wire| Traffic::from(wire.ports);
         let (mut outbound, mut inbound) =
             (vec![Vec::new(); self.groups.len()], vec![Vec::new(); self.groups.len()]);
-        for wire in wires {
+        for (wire, purpose) in wires {
             let senders: BTreeSet<GroupRef> =
                 wire.from.iter().filter_map(|from| self.left_to_flows(topology, *from)).collect();
-            for (peer, purpose) in self.peers(topology, &wire.to, |to| public(topology, to)) {
+            for peer in self.peers(topology, &wire.to, |to| public(topology, to)) {
                 for group in &senders {
-                    outbound[group.0].push((ports(wire), peer, purpose.clone()));
+                    outbound[group.0].push((ports(wire), peer, purpose));
                 }
             }
             let mut receivers: BTreeMap<GroupRef, bool> = BTreeMap::new();
@@ -250,7 +250,7 @@ impl SecurityPolicy {
                 }
             }
             for (group, public) in receivers {
-                for (peer, purpose) in self.peers(topology, &wire.from, |_| public) {
+                for peer in self.peers(topology, &wire.from, |_| public) {
                     inbound[group.0].push((ports(wire), peer, purpose));
                 }
             }
@@ -259,16 +259,16 @@ impl SecurityPolicy {
                 let pools = wire.to.iter().filter(|to| matches!(to, FlowEndpoint::Pool(_)));
                 for group in pools.filter_map(|to| self.group_of(*to)) {
                     let peer = RulePeer::Network(IpNet::V6(ipnet::Ipv6Net::default()));
-                    inbound[group.0].push((ports(wire), peer, purpose(topology, FlowEndpoint::Internet)));
+                    inbound[group.0].push((ports(wire), peer, purpose));
                 }
             }
         }
         for (position, (outbound, inbound)) in outbound.into_iter().zip(inbound).enumerate() {
             if leaves_outbound_to_flows(topology, GroupRef(position)) {
-                self.groups[position].outbound = merged(outbound);
+                self.groups[position].outbound = merged(topology, outbound);
             }
             if self.groups[position].origin != Origin::Stated {
-                self.groups[position].inbound = merged(inbound);
+                self.groups[position].inbound = merged(topology, inbound);
             }
         }
     }
@@ -285,7 +285,7 @@ impl SecurityPolicy {
         groups.find(|group| leaves_outbound_to_flows(topology, *group))
     }
 
-    /// Returns the rule peers for endpoints. The first endpoint of each peer supplies the purpose.
+    /// Returns the rule peers for endpoints.
     ///
     /// An internet-facing load balancer and its clients use public addresses. It uses private addresses for its
     /// targets.
@@ -294,19 +294,17 @@ impl SecurityPolicy {
         topology: &Topology,
         parties: &[FlowEndpoint],
         by_public_address: impl Fn(FlowEndpoint) -> bool,
-    ) -> BTreeMap<RulePeer, Option<Text>> {
-        let mut peers = BTreeMap::new();
+    ) -> BTreeSet<RulePeer> {
+        let mut peers = BTreeSet::new();
         for party in parties {
             if let FlowEndpoint::External(id) = party
                 && !by_public_address(*party)
             {
-                let networks = topology[*id].networks().into_iter();
-                peers.extend(networks.map(|net| (RulePeer::Network(net), purpose(topology, *party))));
+                peers.extend(topology[*id].networks().into_iter().map(RulePeer::Network));
                 continue;
             }
             let group = self.group_of(*party).filter(|_| !by_public_address(*party));
-            let peer = group.map_or_else(everywhere, RulePeer::Group);
-            peers.entry(peer).or_insert_with(|| purpose(topology, *party));
+            peers.insert(group.map_or_else(everywhere, RulePeer::Group));
         }
         peers
     }
@@ -364,30 +362,21 @@ fn everywhere() -> RulePeer {
     RulePeer::Network(IpNet::V4(Ipv4Net::default()))
 }
 
-fn purpose(topology: &Topology, other: FlowEndpoint) -> Option<Text> {
-    match other {
-        FlowEndpoint::External(id) if topology[id].is_anywhere() => {
-            format!("{}, whose addresses are unknown", topology[id].name).parse().ok()
-        }
-        _ => other.name(topology).parse().ok(),
+/// Sorts rules by traffic and peer, and joins the purposes of equal ones.
+fn merged(topology: &Topology, rules: Vec<(Traffic, RulePeer, &Purpose)>) -> Vec<EffectiveRule> {
+    let mut purposes: BTreeMap<(Traffic, RulePeer), Vec<&Purpose>> = BTreeMap::new();
+    for (traffic, peer, purpose) in rules {
+        purposes.entry((traffic, peer)).or_default().push(purpose);
     }
-}
-
-/// Sorts rules by traffic and peer, and removes duplicates.
-fn merged(mut rules: Vec<(Traffic, RulePeer, Option<Text>)>) -> Vec<EffectiveRule> {
-    rules.sort_by_key(|a| (a.0, a.1));
-    rules.dedup_by(|a, b| (a.0, a.1) == (b.0, b.1));
-    rules
-        .into_iter()
-        .map(|(traffic, peer, purpose)| EffectiveRule {
-            traffic,
-            peer,
-            purpose,
-            optional: false,
-            origin: Origin::Assumed(FROM_FLOWS),
-            place: None,
-        })
-        .collect()
+    let rule = |((traffic, peer), purposes): (_, Vec<&Purpose>)| EffectiveRule {
+        traffic,
+        peer,
+        purpose: Purpose::text(topology, &purposes),
+        optional: false,
+        origin: Origin::Assumed(FROM_FLOWS),
+        place: None,
+    };
+    purposes.into_iter().map(rule).collect()
 }
 
 /// Expands a rule from the file into one rule per peer.

@@ -77,7 +77,7 @@ pub struct HostRule {
 pub struct PeerSet {
     /// The name of the group, or the network in CIDR notation.
     pub name: String,
-    /// The addresses, v4 before v6, aggregated and sorted.
+    /// The addresses, aggregated and sorted. All have the same address family.
     pub networks: Vec<IpNet>,
     /// The reason why the set is wider than the security group rule, if it is.
     pub widened: Option<String>,

@@ -11,6 +11,9 @@ use crate::topology::{DataDisk, Known};
 const OF_THE_MACHINE: &str = "/bin /boot /dev /etc /lib /lib64 /proc /root /run /sbin /sys /tmp /usr /var/lib/cloud \
                               /var/lib/containerd /var/lib/docker /var/lib/rancher-gen /var/run";
 
+/// Every gp3 volume has this many.
+const BASE_IOPS: u32 = 3_000;
+
 impl Resolver<'_> {
     /// Sources: Amazon EBS User Guide, "General Purpose SSD volumes"; Data Lifecycle Manager API, `RetainRule`.
     pub(super) fn data_disk(&mut self, pool: &document::Pool) -> Option<DataDisk> {
@@ -26,6 +29,7 @@ impl Resolver<'_> {
                 "write a number up to 1000",
             );
         }
+        self.check_disk_speed(spec);
         let mount = spec.mount.trim().trim_end_matches('/');
         let is_part = |part: &str| {
             !matches!(part, "" | "." | "..")
@@ -48,7 +52,33 @@ impl Resolver<'_> {
             size: spec.size.value,
             mount: mount.to_owned(),
             snapshots: Known::or(spec.snapshots.as_deref().copied(), || 7, "one for each day of a week"),
+            iops: spec.iops.as_deref().copied(),
+            throughput: spec.throughput.as_deref().copied(),
             span: spec.span,
         })
+    }
+
+    fn check_disk_speed(&mut self, spec: &document::DataDisk) {
+        let most_iops = spec.size.saturating_mul(500).clamp(BASE_IOPS, 80_000);
+        if let Some(iops) = spec.iops.as_ref().filter(|iops| !(BASE_IOPS..=most_iops).contains(&iops.value)) {
+            let message = format!("a disk of {} GiB cannot have {} IOPS", spec.size.value, iops.value);
+            self.contradiction(
+                iops.span,
+                message,
+                &format!("write a number from {BASE_IOPS} to {most_iops}"),
+            );
+        }
+        let Some(throughput) = &spec.throughput else { return };
+        let iops = spec.iops.as_ref().map_or(BASE_IOPS, |iops| iops.value);
+        if !(125..=2_000).contains(&throughput.value) {
+            let message = format!("a disk cannot transfer {} MiB per second", throughput.value);
+            self.contradiction(throughput.span, message, "write a number from 125 to 2000");
+        } else if throughput.value * 4 > iops {
+            let message =
+                format!("a disk with {iops} IOPS cannot transfer {} MiB per second", throughput.value);
+            let help =
+                format!("write `iops: {}`, or at most `throughput: {}`", throughput.value * 4, iops / 4);
+            self.contradiction(throughput.span, message, &help);
+        }
     }
 }

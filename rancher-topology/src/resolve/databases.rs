@@ -1,10 +1,13 @@
 //! Databases and caches.
 
+use std::collections::BTreeMap;
+
 use super::Resolver;
 use super::renamed::former_names;
 use crate::diagnostic::Diagnostic;
 use crate::document::{self, Provider};
 use crate::provider::aws::memory;
+use crate::provider::switches::as_reported;
 use crate::scalar::{DatabaseEngine, Name, OnRds};
 use crate::topology::{Database, EnvironmentValue, Known, Subnet, Topology};
 
@@ -47,11 +50,7 @@ impl Resolver<'_> {
                 host_secret: None,
                 backup_days: Known::or(spec.backup_days.as_ref().map(|days| days.value), || 7, "one week"),
                 maintenance_window: spec.maintenance_window.as_ref().map(|window| window.value),
-                settings: spec
-                    .settings
-                    .iter()
-                    .map(|(name, value)| (name.to_ascii_lowercase(), value.trim().to_owned()))
-                    .collect(),
+                settings: self.database_settings(spec),
                 users: Vec::new(),
                 password: spec.password.as_ref().map(|own| own.secret.value.clone()),
                 observed_address: spec.observed_address.as_ref().map(|address| address.value),
@@ -69,6 +68,7 @@ impl Resolver<'_> {
                     || 20,
                     "the RDS minimum, in GiB",
                 ),
+                max_storage: spec.max_storage.as_deref().copied(),
                 max_connections,
                 character_set: match &spec.character_set {
                     Some(set) => Known::stated(set.value.clone()),
@@ -95,6 +95,16 @@ impl Resolver<'_> {
             });
         }
         all
+    }
+
+    fn database_settings(&self, spec: &document::Database) -> BTreeMap<String, String> {
+        let mut settings = BTreeMap::new();
+        for (name, value) in &spec.settings {
+            let (name, value) = (name.to_ascii_lowercase(), value.trim());
+            let value = if self.is_on_aws() { as_reported(&spec.engine, &name, value) } else { value };
+            settings.insert(name, value.to_owned());
+        }
+        settings
     }
 
     /// Resolves the parts of databases that depend on the provider and on their clients.
@@ -129,6 +139,11 @@ impl Resolver<'_> {
                 "storage",
                 spec.storage.as_ref().map(|own| own.span),
                 cache("`instance-type` sets the size of a cache"),
+            ),
+            (
+                "max-storage",
+                spec.max_storage.as_ref().map(|size| size.span),
+                cache("`instance-type` sets the size of a cache").or(elsewhere),
             ),
             (
                 "max-connections",

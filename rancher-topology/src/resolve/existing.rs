@@ -45,7 +45,7 @@ impl Resolver<'_> {
         let mut seen: BTreeMap<&ResourceId, Span> = BTreeMap::new();
         for (kind, id) in [("vpc", &network.id)].into_iter().chain(subnets).chain(groups) {
             let Some(id) = id else { continue };
-            if id.kind() != kind {
+            if id.variable().is_none() && id.kind() != kind {
                 let help = format!("write an id that starts with `{kind}-`");
                 self.contradiction(
                     id.span,

@@ -79,7 +79,8 @@ use crate::scalar::{Name, means_internet};
 use crate::topology::derived::DerivedEntry;
 use crate::topology::references::Checker;
 use crate::topology::{
-    GroupId, Indexes, Instance, InstanceId, NodeId, Parts, ServiceId, SubnetId, Topology, TrafficTarget,
+    GroupId, HostPorts, Indexes, Instance, InstanceId, NodeId, Parts, ServiceId, SubnetId, Topology,
+    TrafficTarget,
 };
 
 /// The maximum number of containers in a topology.
@@ -130,7 +131,8 @@ pub(crate) fn without_default_backups(document: &Document, lost: &Lost, moved_jo
         derived: &expansion.derived,
         ..Resolver::new(document, lost)
     };
-    let topology = resolver.topology();
+    let mut topology = resolver.topology();
+    topology.indexes.host_ports = HostPorts::of(&topology);
     let mut refused = resolver.diagnostics;
     let accepted = secret::take_accepted(document, &mut refused);
     let is_whole = refused.is_empty();
@@ -439,6 +441,11 @@ impl<'d> Resolver<'d> {
                     number: number + 1,
                 });
             }
+        }
+        topology.indexes.host_ports = HostPorts::unknown(topology);
+        for id in topology.service_ids() {
+            let owner = topology.namespace_service(id);
+            topology.indexes.services_by_namespace.entry(owner).or_default().push(id);
         }
         for instance in (0..topology.instances.len()).map(InstanceId) {
             let name = topology.container_name(instance);

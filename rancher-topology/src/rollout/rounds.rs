@@ -32,12 +32,13 @@ fn containers(topology: &Topology, node: NodeId) -> BTreeMap<ServiceId, Vec<Name
 #[must_use]
 pub fn has_rounds(topology: &Topology, node: NodeId) -> bool {
     let all = topology.containers_on(node).map(|one| topology[one].service);
-    let (mut seen, mut has_need) = (BTreeSet::new(), false);
+    // The replicas of a service follow each other.
+    let (mut previous, mut has_need) = (None, false);
     for id in all.filter(|id| topology[*id].started_by == StartedBy::Person && !topology[*id].is_job()) {
         if matches!(topology[id].network, ServiceNetwork::Of(_)) {
             return false;
         }
-        has_need |= topology[id].starts_first() || !seen.insert(id);
+        has_need |= topology[id].starts_first() || previous.replace(id) == Some(id);
     }
     has_need
 }

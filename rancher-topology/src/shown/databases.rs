@@ -21,6 +21,7 @@ pub(super) fn database(topology: &Topology, database: &Database) -> Shown {
     own.list("attached-groups", database.attached_groups.iter().map(text));
     own.add("instance-type", known(&database.instance_type, text));
     own.maybe("storage", database.disk().map(|size| known(size, number)));
+    own.maybe("max-storage", database.max_storage.as_ref().map(number));
     own.maybe("max-connections", database.connection_limit().map(|limit| known(limit, number)));
     own.maybe("character-set", database.server_character_set().map(|set| known(set, text)));
     own.add("standby", known(&database.standby, |standby| Shown::Truth(*standby)));

@@ -25,6 +25,8 @@ fn data_disk(disk: &DataDisk) -> Shown {
     own.add("size", number(&disk.size));
     own.add("mount", text(&disk.mount));
     own.add("snapshots", known(&disk.snapshots, number));
+    own.maybe("iops", disk.iops.as_ref().map(number));
+    own.maybe("throughput", disk.throughput.as_ref().map(number));
     own.done()
 }
 

@@ -20,8 +20,7 @@ impl Topology {
             names.find(|name| hosts.is_empty() || hosts.contains(&name.to_string()))
         };
         let of_probes = || {
-            let instances = group.targets.iter().flat_map(|node| self.instances_on(*node));
-            let services = instances.map(|one| &self[self[*one].service]);
+            let services = self.candidates_behind(group, check.port);
             let mut hosts = services.filter_map(|service| self.probe_host_at(service, check.port));
             hosts.next().filter(|first| hosts.all(|host| host == *first))
         };
@@ -36,8 +35,7 @@ impl Topology {
     /// Returns the health settings of the service whose probe asks the same port as the check of some targets.
     #[must_use]
     pub fn health_behind(&self, group: &TargetGroup) -> Option<&Health> {
-        let instances = group.targets.iter().flat_map(|node| self.instances_on(*node));
-        let mut services = instances.map(|instance| &self[self[*instance].service]);
+        let mut services = self.candidates_behind(group, group.health_check.port);
         services.find_map(|service| self.health_at(service, group.health_check.port))
     }
 

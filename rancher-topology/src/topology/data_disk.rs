@@ -18,6 +18,10 @@ pub struct DataDisk {
     pub mount: String,
     /// The number of daily snapshots that are kept.
     pub snapshots: Known<u32>,
+    /// The operations per second, if the file sets them.
+    pub iops: Option<u32>,
+    /// The MiB per second, if the file sets them.
+    pub throughput: Option<u32>,
     /// The location in the topology file.
     pub span: Span,
 }

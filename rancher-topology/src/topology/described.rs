@@ -210,6 +210,11 @@ impl Topology {
             Attribute::new("the volume type", "type", Some("/type"), "gp3"),
             Attribute::new("the encryption", "encrypted", Some("/encrypted"), true),
         ];
+        volume.extend(disk.iops.map(|iops| Attribute::new("`iops`", "iops", Some("/iops"), iops)));
+        volume.extend(
+            disk.throughput
+                .map(|rate| Attribute::new("`throughput`", "throughput", Some("/throughput"), rate)),
+        );
         volume.extend(self.key_attribute("/kms_key_id"));
         let attachment = vec![
             Attribute::new("the device name", "device", Some("/device_name"), format!("/dev/{}", DataDisk::DEVICE)),

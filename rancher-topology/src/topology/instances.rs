@@ -55,7 +55,26 @@ impl Topology {
     /// The instance of a service on a node; the first one where there are several.
     #[must_use]
     pub fn instance_on(&self, service: ServiceId, node: NodeId) -> Option<InstanceId> {
-        self.instances_on(node).iter().copied().find(|instance| self[*instance].service == service)
+        self.replicas_on(service, node).first().copied()
+    }
+
+    /// Returns all instances of a service on a node.
+    #[must_use]
+    pub fn replicas_on(&self, service: ServiceId, node: NodeId) -> &[InstanceId] {
+        // The instances of a node are sorted by their services.
+        let instances = self.instances_on(node);
+        let from_first =
+            &instances[instances.partition_point(|instance| self[*instance].service < service)..];
+        &from_first[..from_first.partition_point(|instance| self[*instance].service == service)]
+    }
+
+    /// Returns those of `owner` and of the services with `network-of` it that run on a node, in file order.
+    pub fn namespace_members(&self, owner: ServiceId, node: NodeId) -> impl Iterator<Item = ServiceId> {
+        self.services_in_namespace(owner).filter(move |member| self.instance_on(*member, node).is_some())
+    }
+
+    pub(crate) fn services_in_namespace(&self, owner: ServiceId) -> impl Iterator<Item = ServiceId> {
+        self.indexes.services_by_namespace.get(&owner).into_iter().flatten().copied()
     }
 
     /// The name of an instance's container.

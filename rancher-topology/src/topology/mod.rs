@@ -31,6 +31,7 @@ mod fronts;
 mod haproxy;
 mod health;
 pub(crate) mod host_names;
+mod host_ports;
 mod instances;
 mod job;
 mod known;
@@ -77,6 +78,8 @@ pub use bridges::Bridge;
 pub use build::Build;
 pub use certificate::Certificate;
 pub use data_disk::DataDisk;
+pub(crate) use host_ports::HostPorts;
+pub use programs::PortChecker;
 
 pub use database::DatabaseUser;
 pub use database_cluster::DatabaseCluster;
@@ -304,6 +307,9 @@ pub(crate) struct Indexes {
     pub(crate) services_by_name: BTreeMap<String, Vec<ServiceId>>,
     /// The services by their `aliases` and `container-name`, in lower case.
     pub(crate) services_by_alias: BTreeMap<String, Vec<ServiceId>>,
+    /// The services by the owner of their network namespace.
+    pub(crate) services_by_namespace: BTreeMap<ServiceId, Vec<ServiceId>>,
+    pub(crate) host_ports: HostPorts,
 }
 
 impl Topology {

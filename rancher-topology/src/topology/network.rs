@@ -297,6 +297,8 @@ pub struct Database {
     pub instance_type: Known<Name>,
     /// Storage in GiB. See [`Self::disk`].
     pub storage: Known<u32>,
+    /// The size in GiB up to which RDS enlarges the storage by itself.
+    pub max_storage: Option<u32>,
     /// The connection limit. See [`Self::connection_limit`].
     pub max_connections: Known<u32>,
     /// The character set of its server. See [`Self::server_character_set`].

@@ -54,6 +54,9 @@ pub struct ContainerOptions {
     pub secrets: Vec<SecretFile>,
     /// The owner for whom the installer creates [`Service::writable_folders`]. Otherwise Docker creates them for root.
     pub volume_owner: Option<Known<FileOwner>>,
+    /// The limit of open files that the product in a container needs, if `ulimits` has none. The installer raises it for
+    /// the whole node instead.
+    pub needed_open_files: Option<Ulimit>,
     /// The name of the container, if it is not named after the service.
     pub container_name: Option<Name>,
     /// Further host names in all networks of the container.

@@ -8,8 +8,9 @@
 use std::net::Ipv4Addr;
 
 use ipnet::Ipv4Net;
+use itertools::Itertools as _;
 
-use super::{Bridge, BridgeId, InstanceId, NodeId, ServiceId, ServiceNetwork, StartedBy, Topology};
+use super::{Bridge, BridgeId, InstanceId, NodeId, Pool, ServiceId, ServiceNetwork, StartedBy, Topology};
 use crate::document::ContainerFirewall;
 
 /// A Docker network that has only the containers of one service, and those with `network-of` that service.
@@ -115,6 +116,15 @@ impl Bridge {
     }
 }
 
+impl Pool {
+    /// Returns whether Docker asks the node's resolvers from a container's own address, so that its firewall has to allow them.
+    /// Source: Docker Engine's release notes, 28.0.0.
+    #[must_use]
+    pub fn resolves_from_containers(&self) -> bool {
+        !self.engine.version.at_least(28, 0)
+    }
+}
+
 impl Topology {
     /// Returns the network of a service's containers, also through `network-of`, if `container-firewall` gives them one.
     #[must_use]
@@ -126,6 +136,13 @@ impl Topology {
     #[must_use]
     pub fn has_own_networks(&self, node: NodeId) -> bool {
         self.instances_on(node).iter().any(|instance| self[self[*instance].service].own_network.is_some())
+    }
+
+    /// Returns the services that have such a network on a node, with its addresses, in file order.
+    #[must_use]
+    pub fn own_networks_on(&self, node: NodeId) -> Vec<(ServiceId, Ipv4Net)> {
+        let services = self.instances_on(node).iter().map(|instance| self[*instance].service).dedup();
+        services.filter_map(|id| Some((id, self[id].own_network.as_ref()?.subnet))).collect()
     }
 
     /// Returns the networks that a service's containers really join, apart from the shared service network.
@@ -151,9 +168,8 @@ impl Topology {
         if self[id].is_job() || self[id].second_port.is_some_and(|second| second.alternates) {
             return None;
         }
-        let earlier =
-            self.instances_on(node).iter().filter(|other| self[**other].service == id && **other < instance);
-        let offset = u32::try_from(earlier.count()).ok()? + 1;
+        let earlier = self.replicas_on(id, node).partition_point(|other| *other < instance);
+        let offset = u32::try_from(earlier).ok()? + 1;
         Some(Ipv4Addr::from_bits(OwnNetwork::gateway_of(network.subnet).to_bits() + offset))
     }
 
@@ -174,8 +190,7 @@ impl Topology {
     /// Like [`Self::loophole`], but any service in the same network namespace can have it.
     pub(crate) fn loophole_in_namespace(&self, instance: InstanceId) -> Option<(ServiceId, Loophole)> {
         let id = self[instance].service;
-        let neighbours = self.instances_on(self[instance].node).iter().map(|other| self[*other].service);
-        let sharing = neighbours.filter(|other| self.namespace_service(*other) == self.namespace_service(id));
+        let sharing = self.namespace_members(self.namespace_service(id), self[instance].node);
         [id].into_iter().chain(sharing).find_map(|service| Some((service, self.loophole(service)?)))
     }
 

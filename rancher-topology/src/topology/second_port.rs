@@ -41,8 +41,9 @@ impl Topology {
     /// Returns the second port of the site behind a target group.
     #[must_use]
     pub fn second_port_behind(&self, group: &TargetGroup) -> Option<SecondPort> {
-        let instances = self.instances_on(*group.targets.first()?);
-        let mut ports = instances.iter().filter_map(|instance| self[self[*instance].service].second_port);
-        ports.find(|second| second.first.host.contains(group.forward.port))
+        let (node, port) = (*group.targets.first()?, group.forward.port);
+        let services =
+            self.candidates_at(port, port).into_iter().filter(|id| self.instance_on(*id, node).is_some());
+        services.filter_map(|id| self[id].second_port).find(|second| second.first.host.contains(port))
     }
 }

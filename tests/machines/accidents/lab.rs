@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -117,7 +117,7 @@ impl Lab {
     /// Runs `deploy` or `rollback` with options on a site's files. It injects a fault at a point, and repairs it afterwards.
     pub(super) fn run(&mut self, site: &Site, words: &str, trap: Option<(&Point, &Fault)>) -> Ended {
         let desk = self.cluster.desk().to_owned();
-        let is_released = self.program != Path::new(env!("CARGO_BIN_EXE_rancher-gen"));
+        let is_released = self.program != chosen_program();
         self.cluster.write(&if is_released { site.released_file().to_string() } else { site.topology() });
         // The judge looks at the state that an accident leaves. A separate operation tests `--rollback-on-failure`.
         let keeps_failure = !is_released && words.starts_with("deploy") && !words.contains("rollback");

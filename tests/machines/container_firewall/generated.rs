@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
 
 use rancher_topology::Topology;
 use rancher_topology::flow::FlowGraph;
@@ -9,9 +11,10 @@ use rancher_topology::policy::{SecurityPolicy, Verdict};
 use rancher_topology::reach::{Reach, Via};
 use rancher_topology::topology::{Endpoint, InstanceId};
 
+use crate::support::cli::rancher_gen;
 use crate::support::cluster::System;
 use crate::support::site::Site;
-use crate::support::tools::feed;
+use crate::support::tools::{feed, run};
 
 /// The stranger's machine has these addresses: a public one, one of an endpoint, and a private one that the file lacks.
 const OUTSIDE: [&str; 3] = ["198.51.100.10", "198.51.100.25", "192.168.77.1"];
@@ -28,6 +31,7 @@ nodes:
   n: {{hosts: {{n-1: 10.50.1.11, n-2: 10.50.1.12}}, os: debian-12, engine: docker-20.10.24}}
 endpoints:
   operator: {{addresses: 10.50.1.70, traffic-to: 'n:22'}}
+  guest: {{addresses: 10.50.1.99, traffic-to: 'n:8000-8002'}}
   mail: {{addresses: 198.51.100.25, ports: 25}}
   api: {{host: api.example.com, ports: 443}}
   company: {{addresses: 10.0.0.0/8}}
@@ -122,6 +126,7 @@ fn compare(site: &Site, file: &str, topology: &Topology) -> BTreeMap<Verdict, us
     let flows = FlowGraph::of(topology);
     let policy = SecurityPolicy::of(topology, &flows);
     let reach = Reach::of(topology, &flows, &policy);
+    compare_stranger(site, topology, &reach);
     let mut counts = BTreeMap::new();
     for node in topology.node_ids() {
         let (mut script, mut expected) = (String::new(), Vec::new());
@@ -151,15 +156,62 @@ fn compare(site: &Site, file: &str, topology: &Topology) -> BTreeMap<Verdict, us
     counts
 }
 
-fn agree(system: System, seeds: std::ops::Range<u64>) {
-    let site = Site::new(system, 2, "1");
+fn deploy(site: &mut Site, file: &str) {
+    site.cluster.deploy(file, "--accept undeclared-traffic");
+}
+
+/// Gives the nodes only the plain files, and reboots one of them.
+fn install_plain_files(site: &mut Site, file: &str) {
+    site.cluster.write(file);
+    let out = tempfile::tempdir().unwrap();
+    let ran = rancher_gen(
+        site.cluster.desk(),
+        &["render", "topology.yaml", "--only", "systemd", "--out", out.path().to_str().unwrap()],
+    );
+    assert_eq!(ran.code, Some(0), "{}", ran.err);
+    for node in ["n-1", "n-2"] {
+        site.cluster.copy(node, out.path());
+        let commands = format!(
+            "cd /root/rendered/nodes/{node} && mkdir -p /etc/rancher-gen && cp -r . /etc/rancher-gen && cp systemd/* /etc/systemd/system && \
+             systemctl daemon-reload && systemctl enable $(ls systemd) && systemctl reload-or-restart rancher-gen-firewall && \
+             systemctl reload-or-restart shop-containers"
+        );
+        site.cluster.run(node, &commands);
+    }
+    site.cluster.off("n-1");
+    run(site.cluster.machines["n-1"].network.command("nft").args(["flush", "ruleset"]));
+    site.cluster.on("n-1");
+    site.cluster.wait_for("n-1", "systemctl is-active shop-containers");
+}
+
+/// The stranger tries each node's published ports and SSH.
+fn compare_stranger(site: &Site, topology: &Topology, reach: &Reach<'_>) {
+    let stranger = [Endpoint::Network(format!("{}/32", super::STRANGER).parse().unwrap())];
+    for node in topology.node_ids() {
+        let services = topology.containers_on(node).map(|instance| &topology[topology[instance].service]);
+        for port in
+            services.flat_map(|service| &service.publish).map(|publish| publish.host.first()).chain([22])
+        {
+            let answer =
+                reach.ask(&stranger, &[Endpoint::Node(node)], Some(port.to_string().parse().unwrap()));
+            let is_allowed =
+                answer.alike.iter().flat_map(|alike| &alike.ways).any(|way| way.verdict == Verdict::Yes);
+            let server = SocketAddr::from((topology[node].address, port));
+            let is_open = site
+                .cluster
+                .stranger
+                .inside(move || TcpStream::connect_timeout(&server, Duration::from_secs(1)).is_ok());
+            assert_eq!(is_open, is_allowed, "the stranger to {server}");
+        }
+    }
+}
+
+fn agree(system: System, seeds: std::ops::Range<u64>, install: fn(&mut Site, &str)) {
+    let mut site = Site::new(system, 2, "1");
     for address in OUTSIDE {
         site.cluster.stranger.ip(&format!("address add {address}/32 dev lo"));
         for port in OUTSIDE_PORTS {
             site.cluster.stranger.serve_tcp(&format!("{address}:{port}"), "outside");
-        }
-        for machine in site.cluster.machines.values() {
-            machine.network.ip(&format!("route add {address} via {}", super::STRANGER));
         }
     }
 
@@ -167,7 +219,12 @@ fn agree(system: System, seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let file = random_file(&mut fastrand::Rng::with_seed(seed));
         let topology = rancher_topology::validate(&file).into_valid().expect(&file);
-        site.cluster.deploy(&file, "--accept undeclared-traffic");
+        install(&mut site, &file);
+        for machine in site.cluster.machines.values() {
+            for address in OUTSIDE {
+                machine.network.ip(&format!("route replace {address} via {}", super::STRANGER));
+            }
+        }
         for (verdict, count) in compare(&site, &file, &topology) {
             *counts.entry(verdict).or_default() += count;
         }
@@ -178,11 +235,22 @@ fn agree(system: System, seeds: std::ops::Range<u64>) {
 
 #[test]
 fn long_series_of_topologies_agrees_with_reach() {
-    agree(System::Debian12, 0..12);
+    agree(System::Debian12, 0..12, deploy);
 }
 
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_newest_docker_agrees_with_reach() {
-    agree(System::DebianUnstable, 12..20);
+    agree(System::DebianUnstable, 12..20, deploy);
+}
+
+#[test]
+fn the_plain_files_agree_with_reach() {
+    agree(System::Debian12, 0..3, install_plain_files);
+}
+
+#[test]
+#[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
+fn the_newest_docker_agrees_with_reach_behind_the_plain_files() {
+    agree(System::DebianUnstable, 3..6, install_plain_files);
 }

@@ -11,6 +11,7 @@ mod module;
 mod one_output;
 mod private;
 mod project;
+mod root_module;
 mod scanners;
 mod sites;
 mod table;

@@ -39,7 +39,7 @@ resource "aws_vpc_security_group_ingress_rule" "load-balancer" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "load-balancer" {
   for_each = {
-    "8080/tcp to web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "web (assumed)" }
+    "8080/tcp to web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "front to app" }
   }
 
   security_group_id            = aws_security_group.load-balancer.id
@@ -91,10 +91,10 @@ resource "aws_vpc_security_group_ingress_rule" "web" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "web" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "6379/tcp to web"      = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.web.id, description = "web (assumed)" }
-    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "web to internet" }
+    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "app and web to internet" }
+    "6379/tcp to web"      = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.web.id, description = "app to cache" }
+    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "web to internet" }
   }
 
   security_group_id            = aws_security_group.web.id

@@ -23,12 +23,12 @@ resource "aws_security_group" "server" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "server" {
   for_each = {
-    "80/tcp from front"     = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.front.id, description = "front (assumed)" }
-    "443/tcp from front"    = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.front.id, description = "front (assumed)" }
-    "6443/tcp from server"  = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp from api"     = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api (assumed)" }
-    "10250/tcp from server" = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "server (assumed)" }
-    "8472/udp from server"  = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp from front"     = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.front.id, description = "front to rancher" }
+    "443/tcp from front"    = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.front.id, description = "front to rancher" }
+    "6443/tcp from server"  = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
+    "6443/tcp from api"     = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api to k3s-server" }
+    "10250/tcp from server" = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
+    "8472/udp from server"  = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
   }
 
   security_group_id            = aws_security_group.server.id
@@ -45,14 +45,14 @@ resource "aws_vpc_security_group_ingress_rule" "server" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "server" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "5432/tcp to store"    = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.store.id, description = "store (assumed)" }
-    "6443/tcp to server"   = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp to api"      = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api (assumed)" }
-    "10250/tcp to server"  = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "server (assumed)" }
-    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "8472/udp to server"   = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "k3s-server and server to front and internet" }
+    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "k3s-server and server to front and internet" }
+    "5432/tcp to store"    = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.store.id, description = "k3s-server to store" }
+    "6443/tcp to server"   = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
+    "6443/tcp to api"      = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "k3s-server to api" }
+    "10250/tcp to server"  = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
+    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "server to internet" }
+    "8472/udp to server"   = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "k3s-server to k3s-server" }
   }
 
   security_group_id            = aws_security_group.server.id
@@ -87,7 +87,7 @@ resource "aws_security_group" "api" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "api" {
   for_each = {
-    "6443/tcp from server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
+    "6443/tcp from server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "k3s-server to api" }
   }
 
   security_group_id            = aws_security_group.api.id
@@ -104,7 +104,7 @@ resource "aws_vpc_security_group_ingress_rule" "api" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "api" {
   for_each = {
-    "6443/tcp to server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
+    "6443/tcp to server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "api to k3s-server" }
   }
 
   security_group_id            = aws_security_group.api.id
@@ -139,8 +139,8 @@ resource "aws_security_group" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "front" {
   for_each = {
-    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet and k3s-server to front" }
+    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet and k3s-server to front" }
   }
 
   security_group_id            = aws_security_group.front.id
@@ -157,8 +157,8 @@ resource "aws_vpc_security_group_ingress_rule" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "front" {
   for_each = {
-    "80/tcp to server"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.server.id, description = "server (assumed)" }
-    "443/tcp to server" = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp to server"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.server.id, description = "front to rancher" }
+    "443/tcp to server" = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.server.id, description = "front to rancher" }
   }
 
   security_group_id            = aws_security_group.front.id
@@ -193,7 +193,7 @@ resource "aws_security_group" "store" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "store" {
   for_each = {
-    "5432/tcp from server" = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.server.id, description = "server (assumed)" }
+    "5432/tcp from server" = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.server.id, description = "k3s-server to store" }
   }
 
   security_group_id            = aws_security_group.store.id

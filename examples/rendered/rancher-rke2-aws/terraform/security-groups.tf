@@ -23,17 +23,17 @@ resource "aws_security_group" "server" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "server" {
   for_each = {
-    "80/tcp from front"     = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.front.id, description = "front (assumed)" }
-    "443/tcp from front"    = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.front.id, description = "front (assumed)" }
-    "2379/tcp from server"  = { ip_protocol = "tcp", from_port = 2379, to_port = 2379, group = aws_security_group.server.id, description = "server (assumed)" }
-    "2380/tcp from server"  = { ip_protocol = "tcp", from_port = 2380, to_port = 2380, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp from server"  = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp from api"     = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api (assumed)" }
-    "9099/tcp from server"  = { ip_protocol = "tcp", from_port = 9099, to_port = 9099, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp from server"  = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp from api"     = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.api.id, description = "api (assumed)" }
-    "10250/tcp from server" = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "server (assumed)" }
-    "8472/udp from server"  = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp from front"     = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.front.id, description = "front to rancher" }
+    "443/tcp from front"    = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.front.id, description = "front to rancher" }
+    "2379/tcp from server"  = { ip_protocol = "tcp", from_port = 2379, to_port = 2379, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "2380/tcp from server"  = { ip_protocol = "tcp", from_port = 2380, to_port = 2380, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "6443/tcp from server"  = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "6443/tcp from api"     = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api to rke2-server" }
+    "9099/tcp from server"  = { ip_protocol = "tcp", from_port = 9099, to_port = 9099, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "9345/tcp from server"  = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "9345/tcp from api"     = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.api.id, description = "api to rke2-server" }
+    "10250/tcp from server" = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "8472/udp from server"  = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
   }
 
   security_group_id            = aws_security_group.server.id
@@ -50,18 +50,18 @@ resource "aws_vpc_security_group_ingress_rule" "server" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "server" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "2379/tcp to server"   = { ip_protocol = "tcp", from_port = 2379, to_port = 2379, group = aws_security_group.server.id, description = "server (assumed)" }
-    "2380/tcp to server"   = { ip_protocol = "tcp", from_port = 2380, to_port = 2380, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp to server"   = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "6443/tcp to api"      = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "api (assumed)" }
-    "9099/tcp to server"   = { ip_protocol = "tcp", from_port = 9099, to_port = 9099, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp to server"   = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp to api"      = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.api.id, description = "api (assumed)" }
-    "10250/tcp to server"  = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "server (assumed)" }
-    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "8472/udp to server"   = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "rke2-server and server to front and internet" }
+    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "rke2-server and server to front and internet" }
+    "2379/tcp to server"   = { ip_protocol = "tcp", from_port = 2379, to_port = 2379, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "2380/tcp to server"   = { ip_protocol = "tcp", from_port = 2380, to_port = 2380, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "6443/tcp to server"   = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "6443/tcp to api"      = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.api.id, description = "rke2-server to api" }
+    "9099/tcp to server"   = { ip_protocol = "tcp", from_port = 9099, to_port = 9099, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "9345/tcp to server"   = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "9345/tcp to api"      = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.api.id, description = "rke2-server to api" }
+    "10250/tcp to server"  = { ip_protocol = "tcp", from_port = 10250, to_port = 10250, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
+    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "server to internet" }
+    "8472/udp to server"   = { ip_protocol = "udp", from_port = 8472, to_port = 8472, group = aws_security_group.server.id, description = "rke2-server to rke2-server" }
   }
 
   security_group_id            = aws_security_group.server.id
@@ -96,8 +96,8 @@ resource "aws_security_group" "api" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "api" {
   for_each = {
-    "6443/tcp from server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp from server" = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "server (assumed)" }
+    "6443/tcp from server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "rke2-server to api" }
+    "9345/tcp from server" = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "rke2-server to api" }
   }
 
   security_group_id            = aws_security_group.api.id
@@ -114,8 +114,8 @@ resource "aws_vpc_security_group_ingress_rule" "api" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "api" {
   for_each = {
-    "6443/tcp to server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "server (assumed)" }
-    "9345/tcp to server" = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "server (assumed)" }
+    "6443/tcp to server" = { ip_protocol = "tcp", from_port = 6443, to_port = 6443, group = aws_security_group.server.id, description = "api to rke2-server" }
+    "9345/tcp to server" = { ip_protocol = "tcp", from_port = 9345, to_port = 9345, group = aws_security_group.server.id, description = "api to rke2-server" }
   }
 
   security_group_id            = aws_security_group.api.id
@@ -150,8 +150,8 @@ resource "aws_security_group" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "front" {
   for_each = {
-    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet and rke2-server to front" }
+    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet and rke2-server to front" }
   }
 
   security_group_id            = aws_security_group.front.id
@@ -168,8 +168,8 @@ resource "aws_vpc_security_group_ingress_rule" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "front" {
   for_each = {
-    "80/tcp to server"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.server.id, description = "server (assumed)" }
-    "443/tcp to server" = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.server.id, description = "server (assumed)" }
+    "80/tcp to server"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, group = aws_security_group.server.id, description = "front to rancher" }
+    "443/tcp to server" = { ip_protocol = "tcp", from_port = 443, to_port = 443, group = aws_security_group.server.id, description = "front to rancher" }
   }
 
   security_group_id            = aws_security_group.front.id

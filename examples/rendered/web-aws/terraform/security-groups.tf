@@ -23,7 +23,7 @@ resource "aws_security_group" "app" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "app" {
   for_each = {
-    "8080/tcp from web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "web (assumed)" }
+    "8080/tcp from web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "nginx to shlink" }
   }
 
   security_group_id            = aws_security_group.app.id
@@ -40,11 +40,11 @@ resource "aws_vpc_security_group_ingress_rule" "app" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "app" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "5432/tcp to store"    = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.store.id, description = "store (assumed)" }
-    "6379/tcp to cache"    = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.cache.id, description = "cache (assumed)" }
-    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "app to internet" }
+    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "app to internet" }
+    "5432/tcp to store"    = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.store.id, description = "shlink to store" }
+    "6379/tcp to cache"    = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.cache.id, description = "shlink to cache" }
+    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "app to internet" }
   }
 
   security_group_id            = aws_security_group.app.id
@@ -79,7 +79,7 @@ resource "aws_security_group" "web" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "web" {
   for_each = {
-    "8080/tcp from front" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.front.id, description = "front (assumed)" }
+    "8080/tcp from front" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.front.id, description = "front to nginx" }
   }
 
   security_group_id            = aws_security_group.web.id
@@ -96,10 +96,10 @@ resource "aws_vpc_security_group_ingress_rule" "web" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "web" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "8080/tcp to app"      = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.app.id, description = "app (assumed)" }
-    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp to 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "web to internet" }
+    "443/tcp to 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "web to internet" }
+    "8080/tcp to app"      = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.app.id, description = "nginx to shlink" }
+    "123/udp to 0.0.0.0/0" = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "web to internet" }
   }
 
   security_group_id            = aws_security_group.web.id
@@ -134,8 +134,8 @@ resource "aws_security_group" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "front" {
   for_each = {
-    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet to front" }
+    "443/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet to front" }
   }
 
   security_group_id            = aws_security_group.front.id
@@ -152,7 +152,7 @@ resource "aws_vpc_security_group_ingress_rule" "front" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "front" {
   for_each = {
-    "8080/tcp to web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "web (assumed)" }
+    "8080/tcp to web" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, group = aws_security_group.web.id, description = "front to nginx" }
   }
 
   security_group_id            = aws_security_group.front.id
@@ -187,7 +187,7 @@ resource "aws_security_group" "store" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "store" {
   for_each = {
-    "5432/tcp from app" = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.app.id, description = "app (assumed)" }
+    "5432/tcp from app" = { ip_protocol = "tcp", from_port = 5432, to_port = 5432, group = aws_security_group.app.id, description = "shlink to store" }
   }
 
   security_group_id            = aws_security_group.store.id
@@ -222,7 +222,7 @@ resource "aws_security_group" "cache" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "cache" {
   for_each = {
-    "6379/tcp from app" = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.app.id, description = "app (assumed)" }
+    "6379/tcp from app" = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.app.id, description = "shlink to cache" }
   }
 
   security_group_id            = aws_security_group.cache.id

@@ -13,8 +13,8 @@ use crate::tree::Mode;
 
 /// Returns the entries of `volumes` for the assets of a container.
 pub(super) fn volumes(topology: &Topology, stack: &Stack, instance: InstanceId) -> Vec<String> {
-    // A scratch copy has no clients, and reads the files of its image.
-    if matches!(stack.twin, Some(Twin::Scratch(_))) {
+    // A scratch copy has no clients, and reads the files of its image. So does a container without the installer.
+    if matches!(stack.twin, Some(Twin::Scratch(_))) || stack.is_plain() {
         return Vec::new();
     }
     let service = &topology[topology[instance].service];
@@ -53,6 +53,7 @@ fn store(service: &Service, folder: &str) -> String {
 impl Stack {
     /// Returns whether the unit has to run `assets.sh` before the containers start.
     pub(in crate::output) fn has_assets(&self, topology: &Topology) -> bool {
-        self.instances.iter().any(|instance| !topology[topology[*instance].service].assets.is_empty())
+        !self.is_plain()
+            && self.instances.iter().any(|instance| !topology[topology[*instance].service].assets.is_empty())
     }
 }

@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 
 use rancher_topology::topology::{ConfigFile, InstanceId, NodeId, Topology};
 
-use crate::output::{RenderError, Rendering, secrets};
+use crate::output::{Context, RenderError, Rendering, secrets};
 use crate::tree::Mode;
 
 /// Returns a configuration file's path relative to the node's folder, which is installed as `/etc/rancher-gen`.
-pub(super) fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
+pub(in crate::output) fn place(topology: &Topology, instance: InstanceId, file: &ConfigFile) -> String {
     // An earlier version can have had single files below this path.
     let ending = if file.archive.is_some() { ".rancher-gen-folder" } else { "" };
     format!("files/{}{}{ending}", topology.container_name(instance), file.path)
@@ -41,7 +41,8 @@ pub(crate) fn volumes(topology: &Topology, instance: InstanceId) -> impl Iterato
 
 /// Renders a node's configuration files and `files.list`. Each line of the list has mode, owner and path, separated by
 /// tabs.
-pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
+    let topology = cx.topology;
     let folder = format!("nodes/{}", topology[node].name);
     let mut list = String::new();
     for instance in topology.containers_on(node) {
@@ -56,7 +57,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
             let _ = writeln!(list, "{}\t{}\t{place}", *file.mode, *file.owner);
         }
     }
-    if !list.is_empty() {
+    if !list.is_empty() && !cx.is_plain {
         out.file(&format!("{folder}/files.list"), list, Mode::Plain)?;
     }
     Ok(())

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools as _;
 use rancher_topology::product::failed_save_script;
 use rancher_topology::scalar::Duration;
-use rancher_topology::topology::{Health, InstanceId, NodeId, Probe, Service, ServiceId, Topology};
+use rancher_topology::topology::{
+    Health, InstanceId, NodeId, PortChecker, Probe, Service, ServiceId, ServiceNetwork, Topology,
+};
 use serde::Serialize;
 
 use super::{Dialect, start};
@@ -22,13 +24,53 @@ const SHORTEST_PERIOD: u64 = 10;
 ///
 /// A port check needs bash. Alpine and BusyBox have none, and other images have no shell at all. TLS needs OpenSSL.
 pub(super) fn runs_in_container(service: &Service, dialect: Dialect) -> bool {
-    let Some(health) = &service.health else { return false };
+    service.health.as_ref().is_some_and(|health| {
+        fits_docker(service, health, dialect) && (health.probe.port().is_none() || service.has_bash())
+    })
+}
+
+fn fits_docker(service: &Service, health: &Health, dialect: Dialect) -> bool {
     // `start_period` needs format 2.3.
     service.is_container()
         && dialect.has_health_checks()
         && !health.probe.uses_tls()
         && (health.start_period.is_none() || dialect == Dialect::Specification)
-        && (health.probe.port().is_none() || service.has_bash())
+}
+
+/// Like [`runs_in_container`], for the plain files. No script runs the other checks there, so this knows more images.
+pub(in crate::output) fn has_plain_check(topology: &Topology, service: &Service, node: NodeId) -> bool {
+    let dialect = Dialect::of(&topology.pool_of(node).engine);
+    let Some(health) = &service.health else { return false };
+    // In the node's network, a server often listens on one address only. `wget` cannot accept further statuses.
+    let has_checker = service.network != ServiceNetwork::Host
+        && service
+            .port_checker()
+            .is_some_and(|checker| checker == PortChecker::Bash || health.probe.statuses().is_empty());
+    runs_in_container(service, dialect) || fits_docker(service, health, dialect) && has_checker
+}
+
+/// Returns the check of a port for the plain files. It has the headers of the service's load balancer, which the server can need.
+pub(super) fn plain_arguments(
+    topology: &Topology,
+    service: &Service,
+    health: &Health,
+) -> Result<Vec<String>, Unquotable> {
+    let mut headers = Vec::new();
+    if let Some(derived) = topology.probe_headers(service) {
+        headers.push(format!("Host: {}", *derived.host));
+        headers.extend(derived.is_https.then(|| "X-Forwarded-Proto: https".to_owned()));
+    }
+    let port = health.probe.port().unwrap_or_default().to_string();
+    if service.port_checker() != Some(PortChecker::BusyBox) {
+        return Ok(vec!["bash".to_owned(), "-c".to_owned(), port_check(health, &headers)?]);
+    }
+    let Probe::Http { path, .. } = &health.probe else {
+        return Ok(["nc", "-z", "127.0.0.1", &port].map(str::to_owned).into());
+    };
+    let mut words = Vec::from(["wget", "-q", "-Y", "off", "-O", "/dev/null"].map(str::to_owned));
+    words.extend(headers.into_iter().flat_map(|header| ["--header".to_owned(), header]));
+    words.push(format!("http://127.0.0.1:{port}{path}"));
+    Ok(words)
 }
 
 /// Returns the check as a program with its arguments.
@@ -54,34 +96,35 @@ pub(super) fn arguments(
 /// # Errors
 /// Fails if the HTTP path cannot be quoted for a shell.
 pub(super) fn command(topology: &Topology, node: NodeId, health: &Health) -> Result<String, Unquotable> {
-    let header = |before: &str, after: &str| {
-        health.probe.host().map_or_default(|host| format!("{before}Host: {host}{after}"))
-    };
+    let host = health.probe.host().map(|host| format!("Host: {host}"));
     Ok(match &health.probe {
         Probe::Command { .. } => {
             let words = arguments(topology, node, health)?;
             words.iter().map(|word| quote::sh(word)).collect::<Result<Vec<_>, _>>()?.join(" ")
         }
-        Probe::Tcp { port } => format!("exec 3<>/dev/tcp/127.0.0.1/{port}"),
         Probe::Http { port, path, .. } if health.probe.uses_tls() => {
             let url = quote::sh(&format!("https://127.0.0.1:{port}{path}"))?;
-            format!("curl -fksS -o /dev/null {}{url}", header("-H '", "' "))
+            format!(
+                "curl -fksS -o /dev/null {}{url}",
+                host.map_or_default(|header| format!("-H '{header}' "))
+            )
         }
-        Probe::Http { port, path, .. } => format!(
-            "exec 3<>/dev/tcp/127.0.0.1/{port} && printf 'GET %s HTTP/1.0\\r\\n{}\\r\\n' {} >&3 \
-             && read -r -t {} _ status _ <&3 && [[ $status == 2??{} ]]",
-            header("", "\\r\\n"),
-            quote::sh(path.as_str())?,
-            seconds(*health.timeout),
-            health
-                .probe
-                .statuses()
-                .iter()
-                .map(|status| format!(" || $status == {status}*"))
-                .collect::<Vec<_>>()
-                .concat(),
-        ),
+        _ => port_check(health, host.as_slice())?,
     })
+}
+
+/// The headers consist of DNS names and literals.
+fn port_check(health: &Health, headers: &[String]) -> Result<String, Unquotable> {
+    let connect = format!("exec 3<>/dev/tcp/127.0.0.1/{}", health.probe.port().unwrap_or_default());
+    let Probe::Http { path, .. } = &health.probe else { return Ok(connect) };
+    Ok(format!(
+        "{connect} && printf 'GET %s HTTP/1.0\\r\\n{}\\r\\n' {} >&3 \
+         && read -r -t {} _ status _ <&3 && [[ $status == 2??{} ]]",
+        headers.iter().map(|header| format!("{header}\\r\\n")).join(""),
+        quote::sh(path.as_str())?,
+        seconds(*health.timeout),
+        health.probe.statuses().iter().map(|status| format!(" || $status == {status}*")).join(""),
+    ))
 }
 
 /// Formats a duration as seconds for bash's `read`, sleep(1) and timeout(1): `1`, `0.5`.

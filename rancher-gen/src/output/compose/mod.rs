@@ -11,6 +11,7 @@ mod health;
 mod mounted;
 mod network;
 mod options;
+mod plain;
 mod prepare;
 mod recreated;
 pub(super) mod scratch;
@@ -22,15 +23,18 @@ mod words;
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools as _;
 use rancher_topology::document::Restart;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{
-    InstanceId, NodeId, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
+    InstanceId, NodeId, Registry, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
 };
 
 use definitions::Definitions;
 pub(crate) use dialect::Dialect;
+pub(super) use files::place as file_place;
 pub(crate) use files::{path as file_path, volumes as file_volumes};
+pub(super) use health::has_plain_check;
 pub(crate) use health::{period, probes};
 pub(super) use network::{
     UNIT as NETWORK_UNIT, aliases, bridges, creation as bridge_creation, words as network_words,
@@ -68,6 +72,7 @@ pub(crate) struct Stack {
     /// The containers that share their network namespace with others in this stack.
     pub owners: Vec<InstanceId>,
     twin: Option<Twin>,
+    plain: Option<plain::PlainForm>,
 }
 
 impl Stack {
@@ -85,18 +90,27 @@ impl Stack {
             instances: vec![instance],
             owners: Vec::new(),
             twin: None,
+            plain: None,
         }
+    }
+
+    pub(super) fn is_job(&self, topology: &Topology) -> bool {
+        // A job is alone in its stack.
+        self.services(topology).next().is_some_and(Service::is_job)
     }
 
     /// Returns the start of each command that starts or watches the containers. It is empty unless one can be held,
     /// or can have to wait for its data.
     pub(super) fn guard(&self, topology: &Topology) -> &'static str {
-        if self.instances.iter().any(|one| super::held::can_be_held(topology, *one)) {
+        if self.is_plain() {
+            return "";
+        }
+        if super::held::can_be_held(topology, &self.instances) {
             return super::jobs::GUARD;
         }
         let Some(first) = self.instances.first() else { return "" };
         let guarded = super::guard::guarded_data(topology, topology[*first].node);
-        if guarded.iter().any(|data| self.instances.contains(&data.instance)) {
+        if guarded.iter().any(|data| self.instances.binary_search(&data.instance).is_ok()) {
             super::jobs::GUARD
         } else {
             ""
@@ -107,13 +121,19 @@ impl Stack {
     /// files.
     #[must_use]
     pub(crate) fn project(&self) -> String {
-        format!("rancher-gen-{}", self.name).to_ascii_lowercase().replace('.', "-").replace('@', "_")
+        match &self.plain {
+            Some(form) => form.project.clone(),
+            None => project_name(&format!("rancher-gen-{}", self.name)),
+        }
     }
 
     /// Returns the name of the stack's systemd unit.
     #[must_use]
     pub(crate) fn unit(&self) -> String {
-        format!("rancher-gen-{}.service", self.name)
+        match &self.plain {
+            Some(form) => form.unit.clone(),
+            None => format!("rancher-gen-{}.service", self.name),
+        }
     }
 
     /// Returns the path of the compose file on the node.
@@ -122,10 +142,10 @@ impl Stack {
         format!("/etc/rancher-gen/{}", self.file)
     }
 
-    /// Returns the start order, if any container waits for another one's health check.
+    /// Returns the start order, if any container waits for another one's health check. In the plain form, Compose waits.
     #[must_use]
     pub(crate) fn order(&self, topology: &Topology) -> Option<Order> {
-        start::waits(topology, self).then(|| Order::of(topology, self))
+        (!self.is_plain() && start::waits(topology, self)).then(|| Order::of(topology, self))
     }
 
     /// Returns whether systemd watches the [`owners`](Self::owners), and restarts the whole stack when one exits.
@@ -140,7 +160,14 @@ impl Stack {
     /// Returns the secrets that the containers use, without duplicates.
     #[must_use]
     pub(crate) fn secrets(&self, topology: &Topology) -> Vec<Name> {
-        secrets_of(topology, &self.instances)
+        let mut names = secrets_of(topology, &self.instances);
+        if self.is_plain() {
+            // Only the installer logs in to a registry.
+            let registries = self.services(topology).filter_map(Service::registry);
+            let logins: BTreeSet<&Name> = registries.flat_map(Registry::secrets).collect();
+            names.retain(|name| !logins.contains(name));
+        }
+        names
     }
 
     /// Returns whether any container uses a secret.
@@ -154,6 +181,10 @@ impl Stack {
         let owner = self.supervised() && self.owners.contains(&instance);
         if owner { Restart::No } else { *topology[topology[instance].service].restart }
     }
+}
+
+fn project_name(text: &str) -> String {
+    text.to_ascii_lowercase().replace('.', "-").replace('@', "_")
 }
 
 /// Returns the containers that share their network namespace with others in `instances`.
@@ -190,6 +221,7 @@ pub(crate) fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
                 instances,
                 owners,
                 twin: None,
+                plain: None,
             },
             StartedBy::Starter(id) => Stack {
                 name: topology[id].name.to_string(),
@@ -199,6 +231,7 @@ pub(crate) fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
                 instances,
                 owners,
                 twin: None,
+                plain: None,
             },
         }
     };
@@ -209,6 +242,15 @@ pub(crate) fn stacks(topology: &Topology, node: NodeId) -> Vec<Stack> {
 pub(super) fn stacks_with_jobs(topology: &Topology, node: NodeId) -> Vec<Stack> {
     let jobs = topology.containers_on(node).filter(|i| topology[topology[*i].service].is_job());
     stacks(topology, node).into_iter().chain(jobs.map(|job| Stack::of_job(topology, job))).collect()
+}
+
+/// Like [`stacks_with_jobs`], in the form that is being rendered.
+pub(super) fn rendered_stacks(cx: &Context<'_>, node: NodeId) -> Vec<Stack> {
+    let mut stacks = stacks_with_jobs(cx.topology, node);
+    if cx.is_plain {
+        plain::convert(cx.topology, node, &mut stacks);
+    }
+    stacks
 }
 
 /// Returns each container of a node that has a `container-name`, with its service.
@@ -224,7 +266,7 @@ pub(super) fn renamed_containers(topology: &Topology, node: NodeId) -> Vec<(Stri
 }
 
 /// Returns whether a compose file can start the containers of `started_by`.
-fn is_startable(topology: &Topology, started_by: StartedBy) -> bool {
+pub(super) fn is_startable(topology: &Topology, started_by: StartedBy) -> bool {
     match started_by {
         StartedBy::Person => true,
         StartedBy::Starter(id) => topology[id].replaceable,
@@ -267,59 +309,84 @@ impl Output for Compose {
         let topology = cx.topology;
         let folder = format!("nodes/{}", topology[node].name);
         let dialect = Dialect::of(&topology.pool_of(node).engine);
-        let stacks = stacks_with_jobs(topology, node);
+        let stacks = rendered_stacks(cx, node);
         let mut definitions = Definitions::new(&topology.name);
         for stack in &stacks {
-            let view = view::stack(topology, node, stack, dialect)?;
-            let text = cx.templates.render("compose/compose.yaml.j2", &view)?;
-            definitions.add(&stack.file, &text);
+            let text =
+                cx.templates.render("compose/compose.yaml.j2", &view::stack(cx, node, stack, dialect)?)?;
+            if !cx.is_plain {
+                definitions.add(&stack.file, &text);
+            }
             out.file(&format!("{folder}/{}", stack.file), text, Mode::Plain)?;
             prepare::render(cx, &format!("{folder}/prepare.{}.sh", stack.name), stack, out)?;
             if let Some(order) = stack.order(topology) {
                 let view = start::script(topology, node, stack, order)?;
                 out.template(cx, &format!("{folder}/start.{}.sh", stack.name), "compose/start.sh.j2", &view)?;
             }
-        }
-        if !stacks.is_empty() {
-            out.file(&format!("{folder}/{}", definitions::FILE), definitions.into_text(), Mode::Plain)?;
-            out.file(
-                &format!("{folder}/containers.sh"),
-                cx.shared("compose/containers.sh.j2")?,
-                Mode::Executable,
-            )?;
-        }
-        stand_in::render(cx, node, dialect, out)?;
-        assets::render(cx, node, out)?;
-        files::render(topology, node, out)?;
-        mounted::render(topology, node, out)?;
-        if let Some(view) = network::unit(topology, node)? {
-            let path = format!("{folder}/systemd/{}", network::UNIT);
-            out.template(cx, &path, "systemd/network.service.j2", &view)?;
-        }
-        if let Some(view) = health::script(cx, node)? {
-            out.template(cx, &format!("{folder}/health.sh"), "compose/health.sh.j2", &view)?;
-        }
-        for note in health::notes(topology, node) {
-            out.note(note);
-        }
-        for instance in topology.instances_on(node) {
-            let service = &topology[topology[*instance].service];
-            if shares_a_namespace(service) && !service.expose.is_empty() {
-                out.note(format!(
-                    "the compose files omit `expose` of {}: Docker rejects it in a shared network namespace",
-                    service.name
-                ));
+            if let Some(entries) = stack.tmpfiles(topology) {
+                entries.render(&topology[node].name, out)?;
             }
         }
-        let names = secrets(topology, node);
-        if !names.is_empty() {
-            out.template(
-                cx,
-                &format!("{folder}/secrets.env.example"),
-                "compose/secrets.env.example.j2",
-                &view::secrets(topology, &names),
+        files::render(cx, node, out)?;
+        note_omitted_ports(topology, node, out);
+
+        let names = if cx.is_plain {
+            super::install::render_sysctls(
+                topology,
+                node,
+                &format!("sysctl.d/59-{}.conf", topology.name),
+                out,
             )?;
+            stacks.iter().flat_map(|stack| stack.secrets(topology)).sorted().dedup().collect()
+        } else {
+            if !stacks.is_empty() {
+                out.file(&format!("{folder}/{}", definitions::FILE), definitions.into_text(), Mode::Plain)?;
+                let script = cx.shared("compose/containers.sh.j2")?;
+                out.file(&format!("{folder}/containers.sh"), script, Mode::Executable)?;
+            }
+            render_for_installer(cx, node, dialect, out)?;
+            secrets(topology, node)
+        };
+        if !names.is_empty() {
+            let path = format!("{folder}/secrets.env.example");
+            out.template(cx, &path, "compose/secrets.env.example.j2", &view::secrets(cx, &names))?;
         }
         Ok(())
+    }
+}
+
+fn render_for_installer(
+    cx: &Context<'_>,
+    node: NodeId,
+    dialect: Dialect,
+    out: &mut Rendering,
+) -> Result<(), RenderError> {
+    let topology = cx.topology;
+    let folder = format!("nodes/{}", topology[node].name);
+    stand_in::render(cx, node, dialect, out)?;
+    assets::render(cx, node, out)?;
+    mounted::render(topology, node, out)?;
+    if let Some(view) = network::unit(topology, node)? {
+        let path = format!("{folder}/systemd/{}", network::UNIT);
+        out.template(cx, &path, "systemd/network.service.j2", &view)?;
+    }
+    if let Some(view) = health::script(cx, node)? {
+        out.template(cx, &format!("{folder}/health.sh"), "compose/health.sh.j2", &view)?;
+    }
+    for note in health::notes(topology, node) {
+        out.note(note);
+    }
+    Ok(())
+}
+
+fn note_omitted_ports(topology: &Topology, node: NodeId, out: &mut Rendering) {
+    for instance in topology.instances_on(node) {
+        let service = &topology[topology[*instance].service];
+        if shares_a_namespace(service) && !service.expose.is_empty() {
+            out.note(format!(
+                "the compose files omit `expose` of {}: Docker rejects it in a shared network namespace",
+                service.name
+            ));
+        }
     }
 }

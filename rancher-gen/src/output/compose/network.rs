@@ -4,7 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use rancher_topology::topology::{Bridge, InstanceId, Namespace, NodeId, ServiceId, ServiceKind, Topology};
+use rancher_topology::topology::{
+    Bridge, Instance, InstanceId, Namespace, NodeId, ServiceId, ServiceKind, Topology,
+};
 use serde::Serialize;
 
 use super::Stack;
@@ -77,30 +79,35 @@ impl Attachment {
 }
 
 /// Returns the networks of a container that has `bridges` or its own network.
-pub(super) fn attachments(topology: &Topology, instance: InstanceId) -> Vec<Attachment> {
+pub(super) fn attachments(topology: &Topology, stack: &Stack, instance: InstanceId) -> Vec<Attachment> {
+    let key = |bridge: &Bridge| stack.network_key(bridge.docker_name());
     let id = topology[instance].service;
     if topology.own_network(id).is_some() {
         let ipv4 = topology.own_address(instance).map(|address| address.to_string());
-        let attachment =
-            |bridge: &Bridge| Attachment { name: bridge.docker_name(), ipv4: ipv4.clone(), ipv6: None };
+        let attachment = |bridge: &Bridge| Attachment { name: key(bridge), ipv4: ipv4.clone(), ipv6: None };
         return topology.docker_bridges(id).into_iter().map(attachment).collect();
     }
     let service = &topology[id];
     let bridges = service.network.bridges().iter().map(|id| {
         let own = || service.options.addresses.iter().filter(|address| topology[*id].contains(**address));
         let address = |is_ipv4| own().find(|address| address.is_ipv4() == is_ipv4).map(ToString::to_string);
-        Attachment { name: topology[*id].docker_name(), ipv4: address(true), ipv6: address(false) }
+        Attachment { name: key(&topology[*id]), ipv4: address(true), ipv6: address(false) }
     });
-    let services = (service.network.has_service_network() && !service.network.bridges().is_empty())
-        .then(|| Attachment { name: topology.service_network_name(), ipv4: None, ipv6: None });
+    let services =
+        (service.network.has_service_network() && !service.network.bridges().is_empty()).then(|| {
+            Attachment { name: stack.network_key(topology.service_network_name()), ipv4: None, ipv6: None }
+        });
     bridges.chain(services).collect()
 }
 
 /// Returns a container's DNS aliases: its service name, its `aliases`, and the names of the containers in its network namespace.
 pub(in crate::output) fn aliases(topology: &Topology, instance: InstanceId) -> Vec<String> {
     let own = topology.container_name(instance);
-    let node = topology.instances_on(topology[instance].node).iter().copied();
-    let inside = node.filter(|other| topology.namespace_of(*other) == Namespace::Instance(instance));
+    let Instance { service, node, .. } = topology[instance];
+    let members =
+        topology.namespace_members(service, node).flat_map(|member| topology.replicas_on(member, node));
+    let inside =
+        members.copied().filter(|other| topology.namespace_of(*other) == Namespace::Instance(instance));
     let mut names = BTreeSet::new();
     for other in inside {
         let service = &topology[topology[other].service];

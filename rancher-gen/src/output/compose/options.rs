@@ -2,9 +2,11 @@
 
 use itertools::Itertools as _;
 use rancher_topology::document::compose::{Shape, service_key};
+use rancher_topology::scalar::Ulimit;
 use rancher_topology::topology::{InstanceId, OptionValue, Service, Topology};
 
 use super::{Dialect, Stack, words};
+use crate::output::iptables::hosts;
 use crate::quote::{self, Format, Unquotable};
 use crate::template::{Piece, Raw};
 
@@ -30,13 +32,7 @@ pub(crate) fn lines(
             // `cpus` needs format 2.2. The quota counts microseconds in a period of 100 ms.
             (Shape::Processors, _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
             (Shape::Gpus, OptionValue::One(choice), _) => gpu_reservation(&choice),
-            (Shape::Ulimits, ..) => {
-                let mut limits = options
-                    .ulimits
-                    .iter()
-                    .map(|(name, limit)| format!("{name}: {{soft: {}, hard: {}}}", limit.soft, limit.hard));
-                format!("ulimits: {{{}}}", limits.join(", "))
-            }
+            (Shape::Ulimits, ..) => ulimits(&options.ulimits),
             // Source: moby, `daemon/create.go`: this value resets the entrypoint.
             (Shape::Arguments, OptionValue::List(words), _) if words.is_empty() => {
                 "entrypoint: [\"\"]".to_owned()
@@ -62,6 +58,37 @@ pub(crate) fn lines(
         )?);
     }
     Ok(lines)
+}
+
+/// Adds to the lines of a container what the installer would provide on the node: the limit of open files, and the names of
+/// the neighbours.
+pub(super) fn complete_for_plain_form(
+    topology: &Topology,
+    instance: InstanceId,
+    neighbours: Vec<String>,
+    lines: &mut Vec<Raw>,
+) -> Result<(), Unquotable> {
+    let options = &topology[topology[instance].service].options;
+    let mut replace = |key: &str, line: &str| {
+        lines.retain(|earlier| !earlier.as_str().starts_with(key));
+        Raw::quoted(Format::Compose, &[Piece::Checked(line)]).map(|line| lines.push(line))
+    };
+    if let Some(limit) = options.needed_open_files {
+        replace("ulimits:", &ulimits(&[&options.ulimits[..], &[("nofile".to_owned(), limit)]].concat()))?;
+    }
+    if !neighbours.is_empty() {
+        let written = hosts::extra_hosts(topology, topology[instance].service, topology[instance].node);
+        let entries: Vec<String> =
+            written.into_iter().chain(neighbours).map(|entry| quote::compose(&entry)).try_collect()?;
+        replace("extra_hosts:", &format!("extra_hosts: [{}]", entries.join(", ")))?;
+    }
+    Ok(())
+}
+
+fn ulimits(limits: &[(String, Ulimit)]) -> String {
+    let mut entries =
+        limits.iter().map(|(name, limit)| format!("{name}: {{soft: {}, hard: {}}}", limit.soft, limit.hard));
+    format!("ulimits: {{{}}}", entries.join(", "))
 }
 
 /// Compose has the key `gpus` only since 2.30, and this form since 1.28.

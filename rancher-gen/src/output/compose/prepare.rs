@@ -31,6 +31,7 @@ struct Script<'t> {
     variables: BTreeSet<(String, String)>,
     /// `true` if a container can be held.
     waits: bool,
+    plain: bool,
 }
 
 /// An image that a plain `docker pull` cannot get.
@@ -137,8 +138,8 @@ impl Stack {
     }
 }
 
-fn keeps_old_files(topology: &Topology, instance: InstanceId) -> bool {
-    held::can_be_held(topology, instance) && !topology[topology[instance].service].is_job()
+fn keeps_old_files(topology: &Topology, stack: &Stack, instances: &[InstanceId]) -> bool {
+    !stack.is_plain() && !stack.is_job(topology) && held::can_be_held(topology, instances)
 }
 
 /// Returns the secret files of a container, and its configuration files with secrets.
@@ -158,7 +159,7 @@ pub(super) fn secret_files(topology: &Topology, stack: &Stack, instance: Instanc
         owner: owner.to_string(),
         container: container.clone(),
         seconds: options::grace_seconds(service),
-        waits: keeps_old_files(topology, instance),
+        waits: keeps_old_files(topology, stack, &[instance]),
     };
     let whole = service.options.secrets.iter().map(|own| SecretFile {
         name: Some(own.secret.to_string()),
@@ -207,23 +208,30 @@ fn script<'t>(topology: &'t Topology, stack: &'t Stack) -> Option<Script<'t>> {
         service.options.secrets.iter().map(|file| &file.secret).chain(service.secrets_in_files()).cloned()
     });
     let encoded = || stack.encoded_references(topology);
-    let script = Script {
+    let needed: BTreeSet<String> =
+        in_files.chain(encoded().map(|secret| secret.name)).map(|name| name.to_string()).collect();
+    let mut script = Script {
+        plain: stack.is_plain(),
         file: &stack.file,
         unit: match stack.twin {
             Some(Twin::Scratch(_)) => "backup.sh".to_owned(),
             Some(Twin::StandIn(_)) => "install.sh".to_owned(),
             None => stack.unit(),
         },
-        waits: stack.instances.iter().any(|one| keeps_old_files(topology, *one)),
+        waits: !needed.is_empty() && keeps_old_files(topology, stack, &stack.instances),
         images: stack.instances.iter().filter_map(|instance| pull(topology, *instance)).collect(),
         volumes: stack.named_volumes(topology),
         folder: stack.secrets_folder(),
         secrets: secrets.collect(),
         folders: stack.instances.iter().flat_map(|instance| folders(topology, stack, *instance)).collect(),
-        needed: in_files.chain(encoded().map(|secret| secret.name)).map(|name| name.to_string()).collect(),
+        needed,
         encoded: stack.encoded_secrets(topology),
         variables: encoded().map(|secret| (secrets::variable(&secret), secret.to_string())).collect(),
     };
+    if stack.is_plain() {
+        // The unit creates the volumes, and Compose pulls the images.
+        (script.images, script.volumes) = Default::default();
+    }
     let is_empty = script.images.is_empty()
         && script.volumes.is_empty()
         && script.needed.is_empty()

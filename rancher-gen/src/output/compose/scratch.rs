@@ -17,7 +17,7 @@ pub(in crate::output) fn render(
     let stack = Stack::of_twin(Twin::Scratch(topology[backup.service].name.to_string()), instance);
     let dialect = Dialect::of(&topology.pool_of(topology[instance].node).engine);
     let (volumes, others) = volumes(topology, backup, &stack.root());
-    let view = view::scratch(topology, instance, &stack, dialect, &volumes)?;
+    let view = view::scratch(cx, instance, &stack, dialect, &volumes)?;
     out.template(cx, &format!("{folder}/compose.yaml"), "compose/compose.yaml.j2", &view)?;
     prepare::render(cx, &format!("{folder}/prepare.sh"), &stack, out)?;
     Ok(others)

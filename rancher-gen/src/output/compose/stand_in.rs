@@ -25,7 +25,7 @@ pub(super) fn render(
         let name = topology.container_name(instance);
         let folder = format!("nodes/{}/stand-ins/{name}", topology[node].name);
         let stack = Stack::of_twin(Twin::StandIn(name.to_string()), instance);
-        let view = view::stand_in(topology, instance, &stack, dialect)?;
+        let view = view::stand_in(cx, instance, &stack, dialect)?;
         out.template(cx, &format!("{folder}/compose.yaml"), "compose/compose.yaml.j2", &view)?;
         prepare::render(cx, &format!("{folder}/prepare.sh"), &stack, out)?;
         out.file(

@@ -61,7 +61,7 @@ pub(super) fn before(topology: &Topology, service: ServiceId) -> impl Iterator<I
 ///
 /// The owner of a shared network namespace only has to be running. The same applies if `first` is a client of
 /// `service`, such as a proxy. Its check can fail until `service` runs, so waiting would deadlock.
-fn awaits(topology: &Topology, service: ServiceId, first: ServiceId) -> bool {
+pub(super) fn awaits(topology: &Topology, service: ServiceId, first: ServiceId) -> bool {
     topology[first].health.is_some()
         && topology[service].after.contains(&first)
         && !needs(topology, first, service)
@@ -80,8 +80,11 @@ pub(crate) fn needs(topology: &Topology, service: ServiceId, other: ServiceId) -
             _ => None,
         });
         next.extend(traffic.chain(required).flatten().filter(|id| seen.insert(**id)));
+        if seen.contains(&other) {
+            return true;
+        }
     }
-    seen.contains(&other)
+    false
 }
 
 /// Returns whether a container of a stack waits for the health check of another one.

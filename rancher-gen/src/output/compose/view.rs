@@ -1,5 +1,6 @@
 //! The data for the compose templates.
 
+use itertools::Itertools as _;
 use rancher_topology::document::Restart;
 use rancher_topology::scalar::{Key, Name};
 use rancher_topology::topology::{
@@ -9,10 +10,10 @@ use rancher_topology::topology::{
 use serde::Serialize;
 
 use super::twin::Twin;
-use super::{Dialect, Stack, assets, files, health, network, options, prepare, start, words};
+use super::{Dialect, Stack, assets, files, health, network, options, plain, prepare, start, words};
 use crate::output::iptables::hosts;
-use crate::output::second_ports;
-use crate::quote::{Format, Unquotable};
+use crate::output::{Context, second_ports};
+use crate::quote::{self, Format, Unquotable};
 use crate::template::{Piece, Raw};
 
 #[derive(Serialize)]
@@ -50,6 +51,13 @@ pub(super) struct File {
     bridges: Vec<String>,
     /// The commands that create those of them that are not `existing`.
     bridge_commands: Vec<String>,
+    plain: bool,
+    /// The plain form's commands before `up`, as lines for a shell.
+    setup: Vec<String>,
+    /// The networks that Compose creates.
+    owned_networks: Vec<plain::OwnedNetwork>,
+    /// The names of the others.
+    external_networks: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -67,6 +75,10 @@ struct Service {
     ports: Vec<Raw>,
     expose: Vec<String>,
     depends_on: Vec<String>,
+    /// Those of `depends_on` that have to be healthy first.
+    awaited: Vec<String>,
+    /// The owner that `tmpfiles.d` gives to the folders, with their paths.
+    folder_owner: Option<String>,
     environment: Vec<Variable>,
     volumes: Vec<String>,
     tmpfs: Vec<String>,
@@ -113,11 +125,13 @@ struct HealthCheck {
 }
 
 pub(super) fn stack(
-    topology: &Topology,
+    cx: &Context<'_>,
     node: NodeId,
     stack: &Stack,
     dialect: Dialect,
 ) -> Result<File, Unquotable> {
+    let topology = cx.topology;
+    let place = if stack.is_plain() { String::new() } else { format!(" on {}", topology[node].name) };
     let job = stack.services(topology).find(|service| service.is_job());
     let (heading, because) = match stack.started_by {
         StartedBy::Person => {
@@ -125,20 +139,36 @@ pub(super) fn stack(
                 || "Containers that the operator starts".to_owned(),
                 |job| format!("The job {}", job.name),
             );
-            (format!("{what} on {}.", topology[node].name), None)
+            (format!("{what}{place}."), None)
         }
         StartedBy::Starter(id) => {
             let starter = &topology[id];
-            (
-                format!("Containers that {} starts on {}.", starter.name, topology[node].name),
-                Some(starter.because.to_string()),
-            )
+            (format!("Containers that {} starts{place}.", starter.name), Some(starter.because.to_string()))
         }
     };
     let project = stack.project();
     let later = start::later(topology, stack);
     let bridges = network::bridges(topology, &stack.instances);
+    let shared_network = network::is_used(topology, stack).then(|| topology.service_network_name());
+    let mut external_networks: Vec<String> =
+        shared_network.iter().cloned().chain(bridges.iter().map(|bridge| bridge.docker_name())).collect();
+    let owned = stack.plain.as_ref().map(|form| &form.networks);
+    external_networks.retain(|name| owned.is_none_or(|owned| !owned.contains_key(name)));
+    let neighbours = stack.is_plain().then(|| hosts::Neighbours::on(cx, node));
+    let mut services = Vec::new();
+    for &instance in &stack.instances {
+        let mut view = service(topology, stack, instance, dialect, later.contains(&instance))?;
+        if let Some(neighbours) = &neighbours {
+            let names = neighbours.entries(topology[instance].service);
+            options::complete_for_plain_form(topology, instance, names, &mut view.options)?;
+        }
+        services.push(view);
+    }
     Ok(File {
+        plain: stack.is_plain(),
+        setup: stack.setup_commands(topology, dialect).iter().map(|words| for_shell(words)).try_collect()?,
+        owned_networks: owned.into_iter().flat_map(|owned| owned.values().cloned()).collect(),
+        external_networks,
         topology: topology.name.to_string(),
         heading,
         because,
@@ -154,12 +184,8 @@ pub(super) fn stack(
         version: dialect.version(),
         name: dialect.version().is_none().then(|| project.clone()),
         secrets: stack.takes_secrets(topology),
-        services: stack
-            .instances
-            .iter()
-            .map(|i| service(topology, stack, *i, dialect, later.contains(i)))
-            .collect::<Result<_, _>>()?,
-        network: network::is_used(topology, stack).then(|| topology.service_network_name()),
+        services,
+        network: shared_network.map(|name| stack.network_key(name)),
         bridges: bridges.iter().map(|bridge| bridge.docker_name()).collect(),
         bridge_commands: bridges
             .iter()
@@ -174,16 +200,28 @@ pub(super) fn stack(
     })
 }
 
+/// Returns a command of a unit as a person would type it.
+fn for_shell(words: &[String]) -> Result<String, Unquotable> {
+    if let [shell, _, script] = words
+        && shell == "/bin/sh"
+    {
+        return Ok(script.clone());
+    }
+    let line = words.iter().map(|word| quote::sh(word)).collect::<Result<Vec<_>, _>>()?.join(" ");
+    Ok(line.trim_prefix("/usr").trim_prefix("/bin/").to_owned())
+}
+
 /// Returns the file of a stand-in. It has no name or label by which a client could find it before it is healthy.
 ///
 /// Only the node knows the build and the free port, so `create_stand_in` sets variables for them.
 pub(super) fn stand_in(
-    topology: &Topology,
+    cx: &Context<'_>,
     instance: InstanceId,
     own: &Stack,
     dialect: Dialect,
 ) -> Result<File, Unquotable> {
-    let mut file = stack(topology, topology[instance].node, own, dialect)?;
+    let topology = cx.topology;
+    let mut file = stack(cx, topology[instance].node, own, dialect)?;
     file.heading =
         format!("The container that serves while {} is replaced.", topology.container_name(instance));
     // Docker forwards packets only to the ports that a container publishes somewhere.
@@ -205,7 +243,7 @@ pub(super) fn stand_in(
 
 /// Returns the file of a scratch copy, in which `volumes` replace those of the service.
 pub(super) fn scratch(
-    topology: &Topology,
+    cx: &Context<'_>,
     instance: InstanceId,
     own: &Stack,
     dialect: Dialect,
@@ -213,9 +251,10 @@ pub(super) fn scratch(
 ) -> Result<File, Unquotable> {
     const REPLACED: [&str; 8] =
         ["dns", "extra_hosts", "healthcheck", "ipc", "mem", "oom_", "pid:", "sysctls"];
-    let mut file = stack(topology, topology[instance].node, own, dialect)?;
+    let topology = cx.topology;
+    let mut file = stack(cx, topology[instance].node, own, dialect)?;
     file.heading = format!("A scratch copy of {}.", topology.container_name(instance));
-    (file.network, file.bridges) = Default::default();
+    (file.network, file.bridges, file.external_networks) = Default::default();
     let named =
         volumes.iter().filter_map(|own| Some(own.split_once(':')?.0)).filter(|own| !own.starts_with('/'));
     file.volumes = named.map(str::to_owned).collect::<indexmap::IndexSet<_>>().into_iter().collect();
@@ -247,7 +286,7 @@ fn service(
     let is_kept_inside = topology.own_network(id).is_some() && topology.is_isolated(id);
     let mut labels: Vec<(String, String)> =
         topology.labels_of(instance).map(|(key, value)| (key.to_string(), value)).collect();
-    if let (Some(health), false) = (&service.health, dialect.has_health_checks()) {
+    if let (Some(health), false) = (&service.health, dialect.has_health_checks() || stack.is_plain()) {
         let mut label =
             |name: &str, value: String| labels.push((format!("io.rancher-gen.health{name}"), value));
         label("", health::command(topology, node, health)?);
@@ -265,10 +304,12 @@ fn service(
         command: command(topology, instance)?,
         network_mode: network_mode(topology, stack, id, node),
         aliases: network::aliases(topology, instance),
-        networks: network::attachments(topology, instance),
-        ports: if shares || is_kept_inside { Vec::new() } else { ports(service)? },
+        networks: network::attachments(topology, stack, instance),
+        ports: if shares || is_kept_inside { Vec::new() } else { ports(stack, service)? },
         expose: if shares { Vec::new() } else { service.expose.iter().map(ToString::to_string).collect() },
-        depends_on: depends_on(topology, stack, id),
+        depends_on: names_in_stack(topology, stack, node, start::before(topology, id)),
+        awaited: awaited(topology, stack, id, node),
+        folder_owner: folder_owner(stack, service),
         environment: service
             .environment
             .iter()
@@ -287,7 +328,7 @@ fn service(
             .chain(secrets)
             .chain(prepare::folders(topology, stack, instance).iter().map(prepare::Folder::volume))
             .chain(assets::volumes(topology, stack, instance))
-            .chain(hosts::volume(topology, instance))
+            .chain(hosts::volume(topology, instance).filter(|_| !stack.is_plain()))
             .collect(),
         tmpfs: service.tmpfs.clone(),
         labels: labels
@@ -302,29 +343,49 @@ fn service(
             policy_for_docker(stack.restart(topology, instance), waits),
             service.options.restart_limit,
         ),
-        health: match &service.health {
-            Some(health) if health::runs_in_container(service, dialect) && !health.is_of_image() => {
-                Some(HealthCheck {
-                    arguments: match &health.probe {
-                        Probe::Command { arguments } => words::words(topology, node, arguments)?,
-                        _ => health::arguments(topology, node, health)?
-                            .iter()
-                            .map(|word| plain(word))
-                            .collect::<Result<_, _>>()?,
-                    },
-                    start_period: health.start_period.map(|time| time.to_string()),
-                    interval: health.interval.to_string(),
-                    timeout: health.timeout.to_string(),
-                    retries: *health.unhealthy,
-                })
-            }
-            _ => None,
-        },
+        health: health_check(topology, stack, instance, dialect)?,
     })
 }
 
-fn ports(service: &topology::Service) -> Result<Vec<Raw>, Unquotable> {
-    if let Some(second) = service.second_port.filter(|second| second.alternates) {
+fn health_check(
+    topology: &Topology,
+    stack: &Stack,
+    instance: InstanceId,
+    dialect: Dialect,
+) -> Result<Option<HealthCheck>, Unquotable> {
+    let (service, node) = (&topology[topology[instance].service], topology[instance].node);
+    let runs_in_container = if stack.is_plain() {
+        health::has_plain_check(topology, service, node)
+    } else {
+        health::runs_in_container(service, dialect)
+    };
+    let Some(health) = service.health.as_ref().filter(|health| runs_in_container && !health.is_of_image())
+    else {
+        return Ok(None);
+    };
+    let quoted = |words: Vec<String>| words.iter().map(|word| plain(word)).collect();
+    let arguments = match &health.probe {
+        Probe::Command { arguments } => words::words(topology, node, arguments),
+        _ if stack.is_plain() => quoted(health::plain_arguments(topology, service, health)?),
+        _ => quoted(health::arguments(topology, node, health)?),
+    };
+    Ok(Some(HealthCheck {
+        arguments: arguments?,
+        start_period: health.start_period.map(|time| time.to_string()),
+        interval: health.interval.to_string(),
+        timeout: health.timeout.to_string(),
+        retries: *health.unhealthy,
+    }))
+}
+
+fn folder_owner(stack: &Stack, service: &topology::Service) -> Option<String> {
+    let owner = service.options.volume_owner.as_ref().filter(|_| stack.is_plain())?;
+    let folders = service.writable_folders().join(", ");
+    if folders.is_empty() { None } else { Some(format!("{} has to own {folders}", **owner)) }
+}
+
+fn ports(stack: &Stack, service: &topology::Service) -> Result<Vec<Raw>, Unquotable> {
+    if let Some(second) = service.second_port.filter(|second| second.alternates && !stack.is_plain()) {
         return Ok(vec![Raw::quoted(
             Format::Compose,
             &[Piece::Checked(&second_ports::variable_entry(second))],
@@ -445,21 +506,40 @@ fn network_mode(topology: &Topology, stack: &Stack, id: ServiceId, node: NodeId)
     }
 }
 
-fn depends_on(topology: &Topology, stack: &Stack, id: ServiceId) -> Vec<String> {
-    let first: Vec<ServiceId> = start::before(topology, id).collect();
-    let here = stack.instances.iter().filter(|other| first.contains(&topology[**other].service));
-    let mut names: Vec<String> = here.map(|other| topology.container_name(*other).to_string()).collect();
-    names.sort_unstable();
-    names.dedup();
-    names
+/// Returns the sorted names of the containers that some services have in a stack.
+fn names_in_stack(
+    topology: &Topology,
+    stack: &Stack,
+    node: NodeId,
+    services: impl Iterator<Item = ServiceId>,
+) -> Vec<String> {
+    let instances = services.flat_map(|service| topology.replicas_on(service, node));
+    let here = instances.filter(|instance| stack.instances.binary_search(instance).is_ok());
+    here.map(|instance| topology.container_name(*instance).to_string()).sorted().dedup().collect()
+}
+
+/// With the installer, a script waits instead of Compose.
+fn awaited(topology: &Topology, stack: &Stack, id: ServiceId, node: NodeId) -> Vec<String> {
+    if !stack.is_plain() {
+        return Vec::new();
+    }
+    let is_awaited = |first: &ServiceId| {
+        health::has_plain_check(topology, &topology[*first], node) && start::awaits(topology, id, *first)
+    };
+    names_in_stack(topology, stack, node, start::before(topology, id).filter(is_awaited))
 }
 
 #[derive(Serialize)]
 pub(super) struct Secrets {
     topology: String,
+    plain: bool,
     names: Vec<Raw>,
 }
 
-pub(super) fn secrets(topology: &Topology, names: &[Name]) -> Secrets {
-    Secrets { topology: topology.name.to_string(), names: names.iter().map(Raw::name).collect() }
+pub(super) fn secrets(cx: &Context<'_>, names: &[Name]) -> Secrets {
+    Secrets {
+        topology: cx.topology.name.to_string(),
+        plain: cx.is_plain,
+        names: names.iter().map(Raw::name).collect(),
+    }
 }

@@ -97,7 +97,7 @@ pub(super) fn backend(
     };
     let check_options =
         [(checks_tls, "check-ssl"), (balancer.listeners.iter().any(expects_header), "check-send-proxy")];
-    let starts_first = topology.services.iter().any(|own| own.is_switched(group));
+    let starts_first = topology.has_stand_in_behind(group);
     let second_port = topology.second_port_behind(group);
     let forward_options = [
         (forwards_tls, "ssl"),

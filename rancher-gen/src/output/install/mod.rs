@@ -252,16 +252,29 @@ impl Output for FilesOfUnits {
         if needs_direct_routing(topology, topology[node].pool) {
             out.file(&format!("{folder}/docker/daemon.json"), DAEMON, Mode::Plain)?;
         }
-        let sysctls = &topology.pool_of(node).sysctls;
-        if !sysctls.is_empty() {
-            let lines = sysctls.iter().map(|(name, value)| format!("{name} = {}\n", value.value));
-            let text: String = std::iter::once(SYSCTL_HEADING.to_owned()).chain(lines).collect();
-            out.file(&format!("{folder}/sysctl.conf"), text, Mode::Plain)?;
+        if !cx.is_plain {
+            render_sysctls(topology, node, "sysctl.conf", out)?;
+            alerts::render(cx, node, out)?;
         }
-        alerts::render(cx, node, out)?;
         backups::render(cx, node, out)?;
         disk::render(cx, node, out)?;
         mesh::render(cx, node, out)?;
         super::haproxy::acme::render_timer(cx, node, out)
     }
+}
+
+/// Renders the kernel parameters of a node into a file of its folder, if it has any.
+pub(super) fn render_sysctls(
+    topology: &Topology,
+    node: NodeId,
+    file: &str,
+    out: &mut Rendering,
+) -> Result<(), RenderError> {
+    let sysctls = &topology.pool_of(node).sysctls;
+    if sysctls.is_empty() {
+        return Ok(());
+    }
+    let lines = sysctls.iter().map(|(name, value)| format!("{name} = {}\n", value.value));
+    let text: String = std::iter::once(SYSCTL_HEADING.to_owned()).chain(lines).collect();
+    out.file(&format!("nodes/{}/{file}", topology[node].name), text, Mode::Plain)
 }

@@ -148,7 +148,7 @@ pub(super) fn render(
             let _ = writeln!(environment, "{name}={}", systemd_variable(&text)?);
         }
     }
-    for (name, template) in templates {
+    for (name, template) in templates.into_iter().filter(|_| !cx.is_plain) {
         set("variable", &name);
         contents.insert(format!("{name}={template}"));
         out.file(&format!("{folder}/variables/{name}"), template, Mode::Plain)?;
@@ -183,6 +183,9 @@ pub(super) fn render(
         let mode = if mode.is_executable() { Mode::Executable } else { Mode::Plain };
         out.file(&file_path(topology, instance, &path), text, mode)?;
     }
+    if cx.is_plain {
+        return Ok(());
+    }
     // Patroni reads its name only at its start.
     if topology.database_cluster_of(id).is_some_and(|cluster| cluster.server == id) {
         definition.insert(topology[node].name.to_string());
@@ -191,11 +194,7 @@ pub(super) fn render(
     for (name, text) in super::members::scripts(topology, id) {
         out.file(&format!("{folder}/members/{name}"), text, Mode::Plain)?;
     }
-    let earlier = earlier(topology, instance);
-    set("starts", if earlier.iter().any(|first| topology[*first].is_container()) { "late" } else { "early" });
-    if earlier.into_iter().any(|first| needs_quorum(topology, first)) {
-        set("quorum", "yes");
-    }
+    set_order(topology, instance, &mut set);
     if reloads {
         set("reloads", "yes");
     }
@@ -204,6 +203,14 @@ pub(super) fn render(
         set(key, &digest(parts.as_bytes()));
     }
     out.file(&format!("{folder}/settings"), settings, Mode::Plain)
+}
+
+fn set_order(topology: &Topology, instance: InstanceId, set: &mut impl FnMut(&str, &str)) {
+    let earlier = earlier(topology, instance);
+    set("starts", if earlier.iter().any(|first| topology[*first].is_container()) { "late" } else { "early" });
+    if earlier.into_iter().any(|first| needs_quorum(topology, first)) {
+        set("quorum", "yes");
+    }
 }
 
 /// Sets the keys that describe a process to the checks of `install.sh`.

@@ -1,41 +1,38 @@
 //! The folder `iptables/complete`, whose files filter after a plain `iptables-restore`.
 //!
-//! Each is the text of a partial file, with the jump from PREROUTING and with addresses in place of sets. So both forms
-//! have the same rules, also with a user's template.
-//!
+//! They have the rules of the partial files, with the jump from PREROUTING and with addresses in place of sets.
 //! `install.sh` does not install this subfolder.
 
 use rancher_topology::policy::HostPolicy;
+use rancher_topology::policy::firewall::Chain;
 use rancher_topology::topology::NodeId;
 use serde::Serialize;
 
-use super::rules::{self, LargeGroups};
+use super::rules::{self, Form};
 use super::sets;
 use crate::output::docs::many;
 use crate::output::{Context, RenderError, Rendering};
-use crate::quote::Format;
-use crate::template::{Piece, Raw};
+use crate::template::Raw;
 
 /// The most rules that replace sets, in all nodes together. Where all nodes allow each other, their number is quadratic.
 pub(super) const MOST_LISTED_RULES: usize = 2_000_000;
 
 const GUIDE: &str = concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main/docs/guides/one-output.md#iptables");
 
-/// `iptables-restore` reads the declarations of the chains first.
-const JUMP: &str = "\n-A PREROUTING -j RANCHER-GEN\n-A ";
-
 #[derive(Serialize)]
-struct CompleteFile<'t> {
-    node: &'t str,
+#[expect(clippy::struct_excessive_bools, reason = "independent conditions of a template")]
+struct CompleteFile {
     family: u8,
     other_family: u8,
     program: Raw,
     guide: &'static str,
     has_engine: bool,
+    has_overlay: bool,
+    /// `true` if the file has the chains of `container-firewall`.
+    confines: bool,
     ssh_port: u16,
     ssh_blocked: bool,
     interfaces: String,
-    guests: String,
     rules: Raw,
 }
 
@@ -57,43 +54,34 @@ fn listed_rules(host: &HostPolicy) -> usize {
     with_set.map(|rule| sets::families(&rule.peers).0.len()).sum()
 }
 
-/// Renders the complete file of one family. `partial` is the text of the partial one.
+/// Renders the complete file of one family.
 pub(super) fn render(
     cx: &Context<'_>,
     node: NodeId,
     is_v4: bool,
-    partial: &str,
+    chains: &[Chain],
     out: &mut Rendering,
 ) -> Result<(), RenderError> {
     let (topology, host, pool) = (cx.topology, cx.host(node), cx.topology.pool_of(node));
-    let without_sets;
-    let mut text = partial;
-    if is_v4 && listed_rules(host) > 0 {
-        let view = rules::view(&topology[node], host, pool.has_engine(), true, LargeGroups::Listed)?;
-        without_sets = cx.templates.render("iptables/rules.v4.j2", &view)?;
-        text = &without_sets;
-    }
-    let header: usize =
-        text.split_inclusive('\n').take_while(|line| line.starts_with('#')).map(str::len).sum();
-    let table = text[header..].trim_end().replacen("\n-A ", JUMP, 1);
-
     let (family, other_family, program) = if is_v4 { (4, 6, "iptables") } else { (6, 4, "ip6tables") };
     let view = CompleteFile {
-        node: &topology[node].name,
         family,
         other_family,
         program: Raw::word(program),
         guide: GUIDE,
         has_engine: pool.has_engine(),
+        has_overlay: pool.has_docker() && !topology.overlays.is_empty(),
+        confines: topology.has_own_networks(node),
         ssh_port: *pool.ssh_port,
         ssh_blocked: super::ssh_rules(pool, host).all(|rule| {
             let (v4_peers, v6_peers) = sets::families(&rule.peers);
             if is_v4 { v4_peers.is_empty() } else { v6_peers.is_empty() }
         }),
         interfaces: many::listed(&host.interface_patterns),
-        guests: many::listed(&host.guest_interfaces),
-        rules: Raw::quoted(Format::Iptables, &[Piece::Checked(&table)])?,
+        rules: cx
+            .templates
+            .part(&format!("iptables/rules.v{family}.j2"), &rules::table(chains, Form::Complete)?)?,
     };
-    let path = format!("nodes/{}/iptables/complete/rules.v{family}", view.node);
+    let path = format!("nodes/{}/iptables/complete/rules.v{family}", topology[node].name);
     out.template(cx, &path, "iptables/complete.v4.j2", &view)
 }

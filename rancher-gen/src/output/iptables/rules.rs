@@ -1,142 +1,157 @@
-//! The data for the `rules.v4` and `rules.v6` templates.
+//! Prints the chains of a [`Firewall`](rancher_topology::policy::firewall::Firewall) for `iptables-restore`. It decides nothing.
+//!
+//! Source: iptables-extensions(8).
 
-use rancher_topology::policy::{HostPolicy, HostRule};
-use rancher_topology::scalar::{InterfacePattern, PortRange, Traffic};
-use rancher_topology::topology::Node;
+use std::fmt::{self, Write as _};
+
+use ipnet::IpNet;
+use rancher_topology::policy::firewall::{Action, AddressType, Chain, Condition, Rule};
+use rancher_topology::scalar::PortRange;
 use serde::Serialize;
 
-use super::containers::Chains;
 use super::sets;
-use crate::quote::{Format, Unquotable};
+use crate::output::RenderError;
+use crate::quote::{Format, iptables_comment};
 use crate::template::{Piece, Raw};
 
-#[derive(Serialize)]
-pub(super) struct Rules<'c> {
-    node: String,
-    has_engine: bool,
-    answers_ping: bool,
-    /// The external interfaces, or `+` for all except `guests`.
-    interfaces: Vec<Raw>,
-    /// Loopback and the bridges of guests, if the topology names no interfaces.
-    guests: Vec<Raw>,
-    container_networks: Vec<Raw>,
-    routed: Vec<Raw>,
-    admitted: Vec<Raw>,
-    pub(super) containers: Option<&'c Chains>,
-}
-
-/// The form of the sources in a rule with many IPv4 peers.
+/// The two forms of a rule file.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum LargeGroups {
-    /// One rule with an ipset.
-    InSets,
-    /// A rule for each network.
-    Listed,
+pub(super) enum Form {
+    /// For `firewall.sh`: large groups are ipsets, undeclared connections are recorded, and no rule leads to the chains.
+    Partial,
+    /// For `iptables-restore` alone.
+    Complete,
 }
 
-pub(super) fn view<'c>(
-    node: &Node,
-    host: &HostPolicy,
-    has_engine: bool,
-    v4: bool,
-    large_groups: LargeGroups,
-) -> Result<Rules<'c>, Unquotable> {
-    let networks = |list: &[ipnet::Ipv4Net]| list.iter().copied().map(Raw::number).collect();
-    let pattern = |one: &InterfacePattern| Raw::quoted(Format::Iptables, &[Piece::Checked(&one.to_string())]);
-    let mut interfaces: Vec<Raw> = host.interface_patterns.iter().map(pattern).collect::<Result<_, _>>()?;
-    let mut guests = Vec::new();
-    if interfaces.is_empty() {
-        interfaces.push(Raw::word("+"));
-        guests = host.guest_interfaces.iter().map(pattern).collect::<Result<_, _>>()?;
-        guests.insert(0, Raw::word("lo"));
+/// The data for `rules.v4.j2` and `rules.v6.j2`.
+#[derive(Serialize)]
+pub(super) struct Table<'c> {
+    is_complete: bool,
+    chains: Vec<PrintedChain<'c>>,
+}
+
+#[derive(Serialize)]
+struct PrintedChain<'c> {
+    name: Raw,
+    comment: Option<&'c str>,
+    is_for_undeclared: bool,
+    /// A line for each rule.
+    rules: Raw,
+}
+
+pub(super) fn table(chains: &[Chain], form: Form) -> Result<Table<'_>, RenderError> {
+    let mut printed = Vec::new();
+    for chain in chains {
+        let mut lines = String::new();
+        for rule in &chain.rules {
+            print_rule(&mut lines, &chain.name, rule, form)?;
+        }
+        printed.push(PrintedChain {
+            name: Raw::quoted(Format::Iptables, &[Piece::Checked(&chain.name)])?,
+            comment: chain.comment.as_deref(),
+            is_for_undeclared: chain.name == Chain::UNDECLARED,
+            rules: Raw::quoted(Format::Iptables, &[Piece::Checked(&lines)])?,
+        });
     }
-    let mut admitted = Vec::new();
-    // A virtual address has only the rules of its load balancer.
-    for address in host.virtual_addresses.iter().filter(|_| v4) {
-        for rule in host.rules.iter().filter(|rule| rule.destination == Some(*address)) {
-            for source in sources(rule, v4, large_groups) {
-                admitted.push(allow_rule(rule, &(source + &destination(rule, *address)), v4)?);
+    Ok(Table { is_complete: form == Form::Complete, chains: printed })
+}
+
+/// A rule of iptables has one source, so this can print several lines. They differ only between `start` and `end`.
+fn print_rule(lines: &mut String, chain: &str, rule: &Rule, form: Form) -> Result<(), RenderError> {
+    let (mut start, mut end) = (format!("-A {chain}"), String::new());
+    let mut sources: &[IpNet] = &[];
+    let mut comment = rule.comment.clone();
+    let mut protocol = 0;
+    for condition in &rule.conditions {
+        match condition {
+            Condition::Source(peers) => match sets::name_of(peers).filter(|_| form == Form::Partial) {
+                Some(set) => {
+                    write!(start, " -m set --match-set {set} src")?;
+                    comment = comment.map(|purpose| format!("{purpose} from {}", peers.name));
+                }
+                None => sources = &peers.networks,
+            },
+            Condition::Interface(pattern) => write!(start, " -i {pattern}")?,
+            Condition::Protocol(number) => {
+                protocol = *number;
+                print_protocol(&mut end, protocol)?;
             }
+            Condition::Destination(network) => write!(end, " -d {network}")?,
+            Condition::NotDestination(network) => write!(end, " ! -d {network}")?,
+            Condition::DestinationType(types) => {
+                let names: Vec<&str> = types.iter().copied().map(type_name).collect();
+                write!(end, " -m addrtype --dst-type {}", names.join(","))?;
+            }
+            Condition::NotDestinationType(kind) => {
+                write!(end, " -m addrtype ! --dst-type {}", type_name(*kind))?;
+            }
+            Condition::DestinationOnInterface => {
+                end.push_str(" -m addrtype --dst-type LOCAL --limit-iface-in");
+            }
+            Condition::SourcePorts(range) => print_ports(&mut end, "--sport", *range)?,
+            Condition::DestinationPorts(range) => print_ports(&mut end, "--dport", *range)?,
+            Condition::NotSyn => end.push_str(" ! --syn"),
+            Condition::IcmpType(kind) => print_icmp_type(&mut end, protocol, *kind)?,
+            Condition::HopLimit(limit) => write!(end, " -m hl --hl-eq {limit}")?,
+            Condition::EstablishedOrRelated => end.push_str(" -m conntrack --ctstate ESTABLISHED,RELATED"),
+            Condition::Reply => end.push_str(" -m conntrack --ctstate ESTABLISHED --ctdir REPLY"),
+            Condition::Related => end.push_str(" -m conntrack --ctstate RELATED"),
+            Condition::SourceRateAbove { per_second, burst } => write!(
+                end,
+                " -m hashlimit --hashlimit-above {per_second}/sec --hashlimit-burst {burst} --hashlimit-mode srcip --hashlimit-name rgen-ping"
+            )?,
         }
-        let rest =
-            format!("-A RANCHER-GEN-HOST -d {address}/32 -m comment --comment \"everything else\" -j DROP");
-        admitted.push(Raw::quoted(Format::Iptables, &[Piece::Checked(&rest)])?);
     }
-    for rule in host.rules.iter().filter(|rule| rule.destination.is_none()) {
-        for source in sources(rule, v4, large_groups) {
-            let to = if rule.is_private { destination(rule, node.address) } else { String::new() };
-            admitted.push(allow_rule(rule, &(source + &to), v4)?);
-        }
+    if let Some(comment) = comment {
+        write!(end, " -m comment --comment {}", iptables_comment(&comment)?)?;
     }
-    Ok(Rules {
-        node: node.name.to_string(),
-        has_engine,
-        answers_ping: host.answers_ping,
-        interfaces,
-        guests,
-        container_networks: networks(&host.container_networks),
-        routed: networks(&host.routed),
-        admitted,
-        containers: None,
-    })
+    match &rule.action {
+        Action::Return => end.push_str(" -j RETURN"),
+        Action::Drop => end.push_str(" -j DROP"),
+        Action::Jump(chain) => write!(end, " -j {chain}")?,
+        Action::Goto(chain) => write!(end, " -g {chain}")?,
+    }
+
+    if sources.is_empty() {
+        writeln!(lines, "{start}{end}")?;
+    }
+    for source in sources {
+        writeln!(lines, "{start} -s {source}{end}")?;
+    }
+    Ok(())
 }
 
-/// A private rule needs no interface name, so it also holds for an address that appears after the rules are loaded.
-fn destination(rule: &HostRule, address: std::net::Ipv4Addr) -> String {
-    format!(
-        " -d {address}/32{}",
-        if rule.is_private { " -m addrtype --dst-type LOCAL --limit-iface-in" } else { "" }
-    )
-}
-
-/// Returns the source matches of a rule for one address family. Empty if the rule has no peer in that family.
-fn sources(rule: &HostRule, v4: bool, large_groups: LargeGroups) -> Vec<String> {
-    if v4
-        && large_groups == LargeGroups::InSets
-        && let Some(set) = sets::name_of(&rule.peers)
-    {
-        return vec![format!(" -m set --match-set {set} src")];
-    }
-    let (first, second) = sets::families(&rule.peers);
-    // "Any address" needs no match, which would only cost time. hash:net also rejects a prefix length of 0.
-    (if v4 { first } else { second })
-        .iter()
-        .map(|net| if net.prefix_len() == 0 { String::new() } else { format!(" -s {net}") })
-        .collect()
-}
-
-/// Returns the matches for a protocol and its destination ports.
-pub(super) fn packets(traffic: Traffic, v4: bool) -> String {
-    match traffic {
-        Traffic::Any => String::new(),
-        Traffic::Protocol(number) => format!(" -p {number}"),
-        Traffic::Icmp => if v4 { " -p icmp" } else { " -p ipv6-icmp" }.to_owned(),
-        Traffic::Ports(ports) => format!(" -p {} --dport {}", ports.protocol, port_range(ports.range)),
+fn print_protocol(text: &mut String, number: u8) -> fmt::Result {
+    match number {
+        1 => text.write_str(" -p icmp"),
+        6 => text.write_str(" -p tcp"),
+        17 => text.write_str(" -p udp"),
+        58 => text.write_str(" -p ipv6-icmp"),
+        _ => write!(text, " -p {number}"),
     }
 }
 
-pub(super) fn port_range(range: PortRange) -> String {
+fn print_ports(text: &mut String, option: &str, range: PortRange) -> fmt::Result {
     let (first, last) = (range.first(), range.last());
-    if first == last { first.to_string() } else { format!("{first}:{last}") }
+    if first == last { write!(text, " {option} {first}") } else { write!(text, " {option} {first}:{last}") }
 }
 
-fn allow_rule(rule: &HostRule, source: &str, v4: bool) -> Result<Raw, Unquotable> {
-    let packets = packets(rule.traffic, v4);
-    let purpose = rule.purpose.as_ref().map_or("no purpose is stated", |purpose| purpose.as_str());
-    let comment = if source.contains("--match-set") {
-        format!("{purpose} from {}", rule.peers.name)
-    } else {
-        purpose.to_owned()
-    };
-    Raw::quoted(
-        Format::Iptables,
-        &[
-            Piece::Word("-A RANCHER-GEN-HOST"),
-            Piece::Checked(source),
-            Piece::Checked(&packets),
-            Piece::Word(" -m comment --comment "),
-            Piece::Value(&comment),
-            Piece::Word(" -j RETURN"),
-        ],
-    )
+fn print_icmp_type(text: &mut String, protocol: u8, kind: u8) -> fmt::Result {
+    match (protocol, kind) {
+        (1, 3) => text.write_str(" --icmp-type destination-unreachable"),
+        (1, 8) => text.write_str(" --icmp-type echo-request"),
+        (1, 11) => text.write_str(" --icmp-type time-exceeded"),
+        (1, 12) => text.write_str(" --icmp-type parameter-problem"),
+        (1, _) => write!(text, " --icmp-type {kind}"),
+        _ => write!(text, " --icmpv6-type {kind}"),
+    }
+}
+
+const fn type_name(kind: AddressType) -> &'static str {
+    match kind {
+        AddressType::Local => "LOCAL",
+        AddressType::Unicast => "UNICAST",
+        AddressType::Broadcast => "BROADCAST",
+        AddressType::Multicast => "MULTICAST",
+    }
 }

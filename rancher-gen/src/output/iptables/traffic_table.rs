@@ -2,6 +2,7 @@
 //!
 //! `templates/iptables/traffic.sh` describes the rows.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use ipnet::{IpNet, Ipv4Net};
@@ -12,7 +13,6 @@ use rancher_topology::policy::containers::{
 use rancher_topology::scalar::{Ports, Protocol};
 use rancher_topology::topology::{NodeId, ServiceId, ServiceKind, ServiceNetwork, Topology};
 
-use super::containers::networks_on;
 use super::hosts;
 use crate::output::{Context, RenderError, Rendering};
 use crate::tree::Mode;
@@ -29,32 +29,31 @@ pub(super) fn render(
         "# The names and the declared connections of the containers on {}. Rendered by rancher-gen; traffic.sh describes the rows.\nthis {}\n",
         topology[node].name, topology[node].name
     );
-    let networks = networks_on(topology, node);
+    let networks = topology.own_networks_on(node);
+    let servers: BTreeMap<Ipv4Net, ServiceId> = networks.iter().map(|(id, subnet)| (*subnet, *id)).collect();
     for &(id, subnet) in &networks {
         let service = &topology[id].name;
         let _ = writeln!(table, "network {subnet} {service}");
         for rule in container_rules(topology, cx.flows, id, node) {
-            for destination in words_of(topology, &networks, &rule.destination) {
+            for destination in words_of(topology, &servers, &rule.destination) {
                 let _ = writeln!(table, "rule {service} {} {destination}", fields_of(rule.ports));
             }
         }
         hosts::add_rows(topology, id, node, &mut table);
     }
-    let classes = cx.once(|| Ok(AddressClasses::of(topology)))?;
-    table.push_str(&cx.once(|| Ok(SharedRows(rows_of_cluster(topology, &classes))))?.0);
+    table.push_str(&cx.once(|| Ok(SharedRows(rows_of_cluster(topology, &cx.address_classes))))?.0);
     out.file(&format!("{folder}/traffic.list"), table, Mode::Plain)?;
     out.file(&format!("{folder}/traffic.sh"), cx.shared("iptables/traffic.sh.j2")?, Mode::Executable)
 }
 
 fn words_of(
     topology: &Topology,
-    networks: &[(ServiceId, Ipv4Net)],
+    servers: &BTreeMap<Ipv4Net, ServiceId>,
     destination: &ContainerDestination,
 ) -> Vec<String> {
     match destination {
         ContainerDestination::Containers(subnet) => {
-            let servers = networks.iter().filter(|(_, network)| network == subnet);
-            servers.map(|(id, _)| format!("service:{}", topology[*id].name)).collect()
+            Vec::from_iter(servers.get(subnet).map(|id| format!("service:{}", topology[*id].name)))
         }
         ContainerDestination::OwnNode => vec!["node".to_owned()],
         ContainerDestination::Networks(ranges) => ranges.iter().map(ToString::to_string).collect(),

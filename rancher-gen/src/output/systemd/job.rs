@@ -27,10 +27,13 @@ struct Unit<'t> {
     /// `true` if the prefix `+` exempts `job.sh` from the job's user. It needs systemd 231 (systemd's NEWS).
     as_root: bool,
     since_230: bool,
+    plain: bool,
 }
 
 #[derive(Serialize)]
 struct Container {
+    /// The plain form's commands before Compose.
+    setup: Vec<Vec<String>>,
     name: String,
     program: Raw,
     project: String,
@@ -54,6 +57,7 @@ struct Timer<'t> {
     name: &'t str,
     schedule: String,
     has_zone: bool,
+    plain: bool,
     makes_up: bool,
     events: &'t [String],
 }
@@ -61,31 +65,35 @@ struct Timer<'t> {
 pub(super) fn render(
     cx: &Context<'_>,
     node: NodeId,
+    stacks: &[Stack],
     version: u16,
     out: &mut Rendering,
 ) -> Result<(), RenderError> {
     let topology = cx.topology;
     let folder = format!("nodes/{}", topology[node].name);
-    let mut instances = topology.instances_on(node).iter();
-    let guarded = guard::guarded_data(topology, node);
+    let guarded = if cx.is_plain { Vec::new() } else { guard::guarded_data(topology, node) };
     if guarded.iter().any(|data| topology[topology[data.instance].service].is_container())
-        || instances.any(|one| topology[topology[*one].service].is_job() || can_be_held(topology, *one))
+        || !cx.is_plain
+            && (!topology.jobs_on(node).is_empty() || can_be_held(topology, topology.instances_on(node)))
     {
         out.file(&format!("{folder}/job.sh"), cx.shared("systemd/job.sh.j2")?, Mode::Executable)?;
     }
     for instance in topology.jobs_on(node) {
         let service = &topology[topology[instance].service];
         let path = format!("{folder}/systemd/{}{}", Job::UNIT_PREFIX, service.name);
-        let process = service.process().map(|own| process::unit(topology, instance, own, &[], version));
+        let process = service.process().map(|own| process::unit(cx, instance, own, &[], version, out));
         let process = process.transpose()?;
+        let stack = stacks.iter().find(|stack| stack.instances == [instance]);
         let view = Unit {
+            plain: cx.is_plain,
             node: &topology[node].name,
             name: &service.name,
             version: jobs::version(topology, service),
             time_limit: service.job.as_ref().map_or(0, |job| job.time_limit.milliseconds.div_ceil(1_000)),
-            secrets: process.as_ref().map_or_else(|| service.secrets().next().is_some(), |own| own.secrets),
+            secrets: stack.is_some_and(|stack| stack.takes_secrets(topology))
+                || process.as_ref().is_some_and(|own| own.secrets),
             has_data: guarded.iter().any(|data| data.instance == instance),
-            container: service.is_container().then(|| container(topology, instance, version)),
+            container: stack.map(|stack| container(topology, stack, instance, version)),
             as_root: process.is_some() && service.user.is_some() && version >= 231,
             process,
             since_230: version >= 230,
@@ -97,6 +105,7 @@ pub(super) fn render(
                 node: view.node,
                 name: view.name,
                 schedule: schedule.to_string(),
+                plain: cx.is_plain,
                 has_zone: schedule.time_zone().is_some(),
                 makes_up: topology.is_backup_job(topology[instance].service),
                 events,
@@ -107,11 +116,13 @@ pub(super) fn render(
     Ok(())
 }
 
-fn container(topology: &Topology, instance: InstanceId, version: u16) -> Container {
-    let (service, stack) = (&topology[topology[instance].service], Stack::of_job(topology, instance));
+fn container(topology: &Topology, stack: &Stack, instance: InstanceId, version: u16) -> Container {
+    let service = &topology[topology[instance].service];
+    let dialect = Dialect::of(&topology.pool_of(topology[instance].node).engine);
     Container {
+        setup: stack.setup_commands(topology, dialect),
         name: format!("{}{}", Job::CONTAINER_PREFIX, service.name),
-        program: Raw::word(Dialect::of(&topology.pool_of(topology[instance].node).engine).program()),
+        program: Raw::word(dialect.program()),
         project: stack.project(),
         file: stack.path(),
         preparation: stack.preparation(topology),

@@ -1,4 +1,5 @@
-//! systemd units: the firewall (ordered before Docker), one unit per startable compose file, and one target per mode.
+//! systemd units: the firewall (ordered before Docker), and one unit per startable compose file. The installer adds one target
+//! per mode, and the units that watch and repair a node.
 //!
 //! A starter is a service that starts other containers. A node is in exactly one of two modes:
 //!
@@ -25,7 +26,7 @@ use serde::Serialize;
 
 use super::compose::{self, Dialect, Stack};
 use super::{Context, Output, RenderError, Rendering};
-use crate::quote::{Format, Unquotable};
+use crate::quote::{Format, Unquotable, systemd_path};
 use crate::template::{Piece, Raw};
 
 /// The `systemd` output.
@@ -82,6 +83,19 @@ struct Unit {
     replacements: Vec<Replacement>,
     since_230: bool,
     sandbox: Vec<Raw>,
+    /// Set for the plain form.
+    plain: Option<PlainUnit>,
+}
+
+#[derive(Serialize)]
+struct PlainUnit {
+    topology: String,
+    /// The commands that run before Compose.
+    setup: Vec<Vec<String>>,
+    /// The folders whose disks have to be mounted first.
+    mounts: Vec<Raw>,
+    /// `true` if systemd can repeat a failed start of the type `oneshot`. Source: systemd's NEWS, 244.
+    can_retry: bool,
 }
 
 #[derive(Serialize)]
@@ -104,50 +118,28 @@ impl Output for Systemd {
     }
 
     fn node(&self, cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
-        let topology = cx.topology;
-        let version = topology.pool_of(node).systemd;
+        let (topology, pool) = (cx.topology, cx.topology.pool_of(node));
+        let version = pool.systemd;
         let folder = format!("nodes/{}/systemd", topology[node].name);
-        let name = topology[node].name.to_string();
-        let all: Vec<Stack> =
-            compose::stacks(topology, node).into_iter().filter(|stack| stack.startable).collect();
-        let modes = modes(topology, node);
-        let has_engine = topology.pool_of(node).has_docker();
+        let (jobs, mut all): (Vec<Stack>, Vec<Stack>) =
+            compose::rendered_stacks(cx, node).into_iter().partition(|stack| stack.is_job(topology));
+        all.retain(|stack| stack.startable);
 
-        let firewall = Plain {
+        let firewall = FirewallUnit {
+            plain: cx.is_plain,
+            service_network: topology
+                .has_own_networks(node)
+                .then(|| Raw::number(*topology.network.service_network)),
             since_230: version >= 230,
-            node: name.clone(),
-            has_engine,
+            node: topology[node].name.to_string(),
+            has_engine: pool.has_docker(),
             sandbox: directives::sandbox(version, directives::Needs::Network),
         };
-        out.template(
-            cx,
-            &format!("{folder}/rancher-gen-firewall.service"),
-            "systemd/firewall.service.j2",
-            &firewall,
-        )?;
-        out.file(
-            &format!("{folder}/rancher-gen-firewall@boot.service"),
-            cx.shared("systemd/firewall-at-boot.service.j2")?,
-            crate::tree::Mode::Plain,
-        )?;
-        super::guard::render(cx, node, out)?;
+        let path = format!("{folder}/rancher-gen-firewall.service");
+        out.template(cx, &path, "systemd/firewall.service.j2", &firewall)?;
         process::render(cx, node, &all, version, out)?;
-        job::render(cx, node, version, out)?;
-        sandbox::render_drop_ins(topology, node, out)?;
-        if topology.pool_of(node).has_containerd_unit() {
-            out.file(
-                &format!("{folder}/containerd.service.d/rancher-gen.conf"),
-                cx.shared("systemd/containerd.conf.j2")?,
-                crate::tree::Mode::Plain,
-            )?;
-        }
-        if has_engine {
-            out.file(
-                &format!("{folder}/docker.service.d/10-rancher-gen-firewall.conf"),
-                cx.shared("systemd/docker.conf.j2")?,
-                crate::tree::Mode::Plain,
-            )?;
-        }
+        job::render(cx, node, &jobs, version, out)?;
+        sandbox::render_drop_ins(cx, node, out)?;
         for stack in &all {
             let template = if stack.supervised() {
                 "systemd/supervised.service.j2"
@@ -156,7 +148,7 @@ impl Output for Systemd {
             };
             let view = unit(topology, node, stack, &all, version)?;
             out.template(cx, &format!("{folder}/{}", stack.unit()), template, &view)?;
-            if stack.supervised() {
+            if stack.supervised() || cx.is_plain {
                 continue;
             }
             out.template(cx, &format!("{folder}/{}", retry_unit(stack)), "systemd/retry.service.j2", &view)?;
@@ -164,34 +156,52 @@ impl Output for Systemd {
                 out.template(cx, &format!("{folder}/{}", order.unit), "systemd/waiting.service.j2", &view)?;
             }
         }
-        for mode in modes.iter().filter(|_| has_engine) {
-            let other = modes.iter().copied().find(|other| other != mode);
-            let wants = wanted(topology, &all, mode).map(unit_name).collect::<Result<_, _>>()?;
-            let view = Target { node: name.clone(), mode, other, wants };
-            out.template(
-                cx,
-                &format!("{folder}/rancher-gen-{mode}.target"),
-                "systemd/mode.target.j2",
-                &view,
-            )?;
-        }
-        if let Some(period) = compose::period(topology, node) {
-            let health = Checks {
-                node: name,
-                period,
-                has_engine,
-                sandbox: directives::sandbox(version, directives::Needs::Engine),
-            };
-            for file in ["rancher-gen-health.service", "rancher-gen-health.timer"] {
-                out.template(cx, &format!("{folder}/{file}"), &format!("systemd/{file}.j2"), &health)?;
-            }
-        }
-        Ok(())
+        if cx.is_plain { Ok(()) } else { render_for_installer(cx, node, &all, out) }
     }
 }
 
+fn render_for_installer(
+    cx: &Context<'_>,
+    node: NodeId,
+    all: &[Stack],
+    out: &mut Rendering,
+) -> Result<(), RenderError> {
+    let (topology, pool) = (cx.topology, cx.topology.pool_of(node));
+    let name = topology[node].name.to_string();
+    let folder = format!("nodes/{name}/systemd");
+    let has_engine = pool.has_docker();
+    super::guard::render(cx, node, out)?;
+    for (file, template, is_needed) in [
+        ("rancher-gen-firewall@boot.service", "systemd/firewall-at-boot.service.j2", true),
+        ("containerd.service.d/rancher-gen.conf", "systemd/containerd.conf.j2", pool.has_containerd_unit()),
+        ("docker.service.d/10-rancher-gen-firewall.conf", "systemd/docker.conf.j2", has_engine),
+    ] {
+        if is_needed {
+            out.file(&format!("{folder}/{file}"), cx.shared(template)?, crate::tree::Mode::Plain)?;
+        }
+    }
+    let modes = modes(topology, node);
+    for mode in modes.iter().filter(|_| has_engine) {
+        let other = modes.iter().copied().find(|other| other != mode);
+        let wants = wanted(topology, all, mode).map(unit_name).collect::<Result<_, _>>()?;
+        let view = Target { node: name.clone(), mode, other, wants };
+        out.template(cx, &format!("{folder}/rancher-gen-{mode}.target"), "systemd/mode.target.j2", &view)?;
+    }
+    if let Some(period) = compose::period(topology, node) {
+        let sandbox = directives::sandbox(pool.systemd, directives::Needs::Engine);
+        let health = Checks { node: name, period, has_engine, sandbox };
+        for file in ["rancher-gen-health.service", "rancher-gen-health.timer"] {
+            out.template(cx, &format!("{folder}/{file}"), &format!("systemd/{file}.j2"), &health)?;
+        }
+    }
+    Ok(())
+}
+
 #[derive(Serialize)]
-struct Plain {
+struct FirewallUnit {
+    plain: bool,
+    /// The range of the services' own networks, if the node has one.
+    service_network: Option<Raw>,
     since_230: bool,
     has_engine: bool,
     node: String,
@@ -292,5 +302,20 @@ fn unit(
         replacements: excluded_stacks().filter(|_| !in_place).map(replacement).collect(),
         since_230: version >= 230,
         sandbox: directives::sandbox(version, directives::Needs::Engine),
+        plain: plain_unit(topology, node, stack)?,
     })
+}
+
+fn plain_unit(topology: &Topology, node: NodeId, stack: &Stack) -> Result<Option<PlainUnit>, Unquotable> {
+    if !stack.is_plain() {
+        return Ok(None);
+    }
+    let pool = topology.pool_of(node);
+    let path = |folder: &str| Raw::quoted(Format::Systemd, &[Piece::Checked(&systemd_path(folder))]);
+    Ok(Some(PlainUnit {
+        topology: topology.name.to_string(),
+        setup: stack.setup_commands(topology, Dialect::of(&pool.engine)),
+        mounts: stack.data_folders(topology).into_iter().map(path).collect::<Result<_, _>>()?,
+        can_retry: pool.systemd >= 244,
+    }))
 }

@@ -8,8 +8,9 @@ use rancher_topology::topology::{EnvironmentValue, InstanceId, NodeId, Process, 
 use serde::Serialize;
 
 use crate::output::compose::Stack;
+use crate::output::tmpfiles::Tmpfiles;
 use crate::output::{Context, RenderError, Rendering, secrets};
-use crate::quote::{Format, Unquotable};
+use crate::quote::Format;
 use crate::template::{Piece, Raw};
 
 #[derive(Serialize)]
@@ -31,6 +32,22 @@ pub(super) struct Unit<'t> {
     restart: &'static str,
     limits: Vec<Raw>,
     since_230: bool,
+    /// Set for the plain form.
+    plain: Option<PlainProcess>,
+}
+
+/// The steps that the installer would take for a process.
+#[derive(Serialize)]
+struct PlainProcess {
+    packages: String,
+    /// The command that creates its folders.
+    tmpfiles: Option<Vec<String>>,
+    /// The variables whose values have a secret, each with its template.
+    secret_variables: Vec<String>,
+    /// The files in which the operator has to replace references to secrets.
+    templates: Vec<String>,
+    /// `true` if the prefix `+` runs a command as root. Source: systemd's NEWS, 231.
+    has_root_prefix: bool,
 }
 
 pub(super) fn render(
@@ -44,7 +61,7 @@ pub(super) fn render(
     for (instance, process) in
         topology.processes_on(node).filter(|(one, _)| !topology[topology[*one].service].is_job())
     {
-        let view = unit(topology, instance, process, stacks, version)?;
+        let view = unit(cx, instance, process, stacks, version, out)?;
         let drop_in = if process.is_packaged { Process::DROP_IN } else { "" };
         let path = format!("nodes/{}/systemd/{}{drop_in}", view.node, process.unit);
         out.template(cx, &path, "systemd/process.service.j2", &view)?;
@@ -52,13 +69,16 @@ pub(super) fn render(
     Ok(())
 }
 
+/// Returns the view of a unit, and renders the entries of `tmpfiles.d` that it applies.
 pub(super) fn unit<'t>(
-    topology: &'t Topology,
+    cx: &Context<'t>,
     instance: InstanceId,
     process: &Process,
     stacks: &[Stack],
     version: u16,
-) -> Result<Unit<'t>, Unquotable> {
+    out: &mut Rendering,
+) -> Result<Unit<'t>, RenderError> {
+    let topology = cx.topology;
     let node = topology[instance].node;
     let service_of = |one: InstanceId| &topology[topology[one].service];
     let unit_of = |one: InstanceId| match service_of(one).process() {
@@ -109,5 +129,52 @@ pub(super) fn unit<'t>(
             .map(|line| Raw::quoted(Format::Systemd, &[Piece::Checked(line)]))
             .collect::<Result<_, _>>()?,
         since_230: version >= 230,
+        plain: if cx.is_plain { Some(plain_process(topology, instance, process, out)?) } else { None },
+    })
+}
+
+fn plain_process(
+    topology: &Topology,
+    instance: InstanceId,
+    process: &Process,
+    out: &mut Rendering,
+) -> Result<PlainProcess, RenderError> {
+    let (service, node) = (&topology[topology[instance].service], topology[instance].node);
+    let tmpfiles = Tmpfiles::of(topology, &format!("process@{}", service.name), &[instance]);
+    if let Some(entries) = &tmpfiles {
+        entries.render(&topology[node].name, out)?;
+    }
+
+    let mut secret_variables = BTreeSet::new();
+    for (name, value) in &service.environment {
+        let segments = match value {
+            EnvironmentValue::Literal(text) => topology.segments_on(node, text),
+            _ => Vec::new(),
+        };
+        if let EnvironmentValue::Secret(secret) = value {
+            secret_variables.insert(format!("{name}=${{{{ secret {secret} }}}}"));
+        } else if secrets::has_secret(&segments) {
+            secret_variables.insert(format!("{name}={}", secrets::template(&segments)));
+        }
+    }
+    for secret in service
+        .command
+        .iter()
+        .flat_map(|word| topology.segments_on(node, word))
+        .filter_map(|part| part.secret)
+    {
+        secret_variables.insert(format!("{}={secret}", secrets::variable(&secret)));
+    }
+    Ok(PlainProcess {
+        packages: process.packages.join(" "),
+        tmpfiles: tmpfiles.map(|entries| entries.command()),
+        secret_variables: Vec::from_iter(secret_variables),
+        templates: service
+            .files
+            .iter()
+            .filter(|file| file.has_secret())
+            .map(|file| file.path.clone())
+            .collect(),
+        has_root_prefix: topology.pool_of(node).systemd >= 231,
     })
 }

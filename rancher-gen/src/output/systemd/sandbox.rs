@@ -6,7 +6,7 @@ use std::path::Path;
 use rancher_topology::product::stored_data;
 use rancher_topology::topology::{InstanceId, NodeId, Sandbox, Topology};
 
-use crate::output::{RenderError, Rendering};
+use crate::output::{Context, RenderError, Rendering};
 use crate::quote::systemd_path;
 use crate::tree::Mode;
 
@@ -81,15 +81,19 @@ fn is_read_only(folder: &str) -> bool {
 
 /// Renders drop-ins for the units of a node that belong to no service.
 pub(super) fn render_drop_ins(
-    topology: &Topology,
+    cx: &Context<'_>,
     node: NodeId,
     out: &mut Rendering,
 ) -> Result<(), RenderError> {
+    let topology = cx.topology;
     if !topology.pool_of(node).supports_sandboxes() {
         return Ok(());
     }
-    let mut units = vec![("rancher-gen-guard@node", &MANAGEMENT[..])];
-    if topology.alerts.is_some() {
+    let mut units: Vec<(&str, &[&str])> = Vec::new();
+    if !cx.is_plain {
+        units.push(("rancher-gen-guard@node", &MANAGEMENT));
+    }
+    if !cx.is_plain && topology.alerts.is_some() {
         units.push(("rancher-gen-alerts", &MANAGEMENT));
     }
     // Its test of a domain mounts another resolv.conf, which the sandbox of a server forbids.

@@ -160,17 +160,12 @@ fn row(cx: &Context<'_>, key: Raw, traffic: Traffic, peer: RulePeer, rules: &[&E
 }
 
 fn purpose(rule: &EffectiveRule) -> String {
-    let mut text = rule.purpose.as_ref().map_or_default(ToString::to_string);
-    let notes = [(rule.optional, "optional"), (rule.origin != Origin::Stated, "assumed")];
-    let notes: Vec<&str> = notes.into_iter().filter(|(is, _)| *is).map(|(_, word)| word).collect();
-    if text.is_empty() && notes.is_empty() {
-        text.push_str("no purpose is stated");
-    } else if text.is_empty() {
-        text = notes.join(", ");
-    } else if !notes.is_empty() {
-        text = format!("{text} ({})", notes.join(", "));
+    match (&rule.purpose, rule.optional) {
+        (Some(purpose), true) => format!("{purpose} (optional)"),
+        (Some(purpose), false) => purpose.to_string(),
+        (None, true) => "optional".to_owned(),
+        (None, false) => "no purpose is stated".to_owned(),
     }
-    text
 }
 
 /// Makes a description valid for AWS: replaces invalid characters with `_` and truncates it.

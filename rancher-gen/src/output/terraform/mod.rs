@@ -73,7 +73,7 @@ struct Cluster {
     subnets: Vec<SubnetRow>,
     vpc: vpc::Vpc,
     net: existing::Network,
-    existing_groups: Vec<(Raw, String)>,
+    existing_groups: Vec<(Raw, Raw)>,
     /// The records and certificates of the listeners' domains.
     described: described::Maps,
     /// The address of the load balancer of each domain.
@@ -101,13 +101,15 @@ struct Cluster {
     moves: Vec<moved::Move>,
     logs: Option<logs::Logs>,
     kms_key: Option<String>,
+    /// True if a bucket has settings for its encryption, or a disk has a throughput.
+    needs_provider_6_40: bool,
 }
 
 #[derive(Serialize)]
 struct SubnetRow {
     key: Raw,
     name: String,
-    id: Option<String>,
+    id: Option<Raw>,
     cidr: String,
     zone: String,
     tags: Vec<(Raw, String)>,
@@ -239,7 +241,7 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
         pushed_repositories: topology.services.iter().filter_map(Service::pushed_repository).collect(),
         subnets: subnets(topology)?,
         vpc: vpc::view(topology, region)?,
-        net: existing::network(topology),
+        net: existing::network(topology)?,
         existing_groups: existing::groups(topology)?,
         described: described::maps(described, None)?,
         domain_targets: load_balancer::domain_targets(topology)?,
@@ -268,6 +270,13 @@ fn cluster(cx: &Context<'_>, region: &str, described: &[Described]) -> Result<Cl
         moves: moved::moves(topology, cx.policy, described)?,
         logs: logs::view(topology),
         kms_key: kms_key(topology),
+        needs_provider_6_40: topology.has_log_bucket()
+            || topology.network.kms_key.is_some() && setup::is_rendered(topology)
+            || topology
+                .pools
+                .iter()
+                .flat_map(|pool| &pool.data_disk)
+                .any(|disk| disk.throughput > Some(1_000)),
         certificates: load_balancer::certificates(topology),
         load_balancers,
         pools: topology
@@ -291,16 +300,16 @@ fn subnets(topology: &Topology) -> Result<Vec<SubnetRow>, Unquotable> {
     let row = |(key, subnet): (Raw, &Subnet)| {
         let title = subnet.title.as_ref().map(|title| (Raw::word("Title"), title.to_string()));
         let assumed = subnet.assumed.as_ref().map(|why| (Raw::word("Assumed"), why.to_string()));
-        SubnetRow {
+        Ok(SubnetRow {
             key,
             name: subnet.name.to_string(),
-            id: subnet.id.as_ref().map(ToString::to_string),
+            id: subnet.id.as_ref().map(existing::expression).transpose()?,
             cidr: subnet.cidr.to_string(),
             zone: subnet.zone.as_ref().map_or_default(ToString::to_string),
             tags: title.into_iter().chain(assumed).collect(),
-        }
+        })
     };
-    Ok(keys.into_iter().zip(&topology.subnets).map(row).collect())
+    keys.into_iter().zip(&topology.subnets).map(row).collect()
 }
 
 /// The labels of the groups that a member is in, and that Terraform creates.

@@ -83,7 +83,7 @@ pub(super) fn pool(cx: &Context<'_>, id: PoolId, described: &[Described]) -> Res
         public: *pool.public_address,
         elastic: pool.elastic_ip,
         role: super::access::role(topology, id),
-        net: super::existing::network(topology),
+        net: super::existing::network(topology)?,
         described: super::described::maps(described, Some(&pool.name))?,
         tags: pool.tags.iter().map(|(key, value)| (key.to_string(), value.clone())).collect(),
         hops: topology.metadata_hops(id),

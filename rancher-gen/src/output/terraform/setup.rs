@@ -157,7 +157,7 @@ pub(super) fn render(cx: &Context<'_>, region: &str, out: &mut Rendering) -> Res
         kms_key: super::kms_key(topology),
         environment: topology.environment.as_deref(),
         region,
-        net: super::existing::network(topology),
+        net: super::existing::network(topology)?,
         parameters: format!("arn:{partition}:ssm:{region}:*:parameter"),
         nodes: Vec::new(),
         readers: readers(topology, clients.policy_length(), out),

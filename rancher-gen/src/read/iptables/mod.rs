@@ -442,6 +442,7 @@ impl Reader<'_> {
                 self.rule(name, place.parse().ok(), &words[3..], (number, line), span);
             }
             ["-I" | "--insert", name, ..] => self.rule(name, Some(1), &words[2..], (number, line), span),
+            ["-F" | "--flush", name] => self.flush(name, span),
             ["-N" | "--new-chain", name] | ["-P" | "--policy", name, "ACCEPT" | "DROP", ..] => {
                 let policy = texts.get(2).unwrap_or(&"-");
                 self.chain(&format!("{name} {policy}"), span);
@@ -451,6 +452,13 @@ impl Reader<'_> {
                     "`iptables-save` prints one rule a line, beginning with `-A CHAIN`: join wrapped lines";
                 self.error(span, "this line is not a rule", "not understood", help);
             }
+        }
+    }
+
+    fn flush(&mut self, name: &str, span: Span) {
+        let Some(table) = &self.table else { return self.outside(span) };
+        if let Some(chain) = self.rules.tables.get_mut(table).and_then(|table| table.chains.get_mut(name)) {
+            chain.rules.clear();
         }
     }
 

@@ -34,6 +34,23 @@ impl Comparison<'_> {
         }
     }
 
+    /// The provider ignores a storage that has grown only while that is within `max-storage`.
+    fn storage_limit(&mut self, was: &Database, is: &Database) {
+        let Some(earlier) = was.max_storage else { return };
+        if is.max_storage.unwrap_or(*is.storage) >= earlier {
+            return;
+        }
+        self.found.described.push(super::DescribedChange {
+            kind: "database",
+            name: is.name.to_string(),
+            address: Some(Address::of_database(is)),
+            effect: Effect::Refused,
+            reason: format!("its storage can have grown to {earlier} GiB, and cannot shrink"),
+            remedy: "write the present size as `storage`, or keep `max-storage`",
+            needs_preparation: false,
+        });
+    }
+
     fn database(&mut self, was: &Database, is: &Database) {
         let database = Resource::Database(is.name.clone());
         let engine = changed(Setting::Engine, &*was.create_as, &*is.create_as);
@@ -56,6 +73,7 @@ impl Comparison<'_> {
         let grows_by_a_tenth = u64::from(*is.storage) * 10 >= u64::from(*was.storage) * 11;
         let effect = if grows_by_a_tenth { Effect::Deferred } else { Effect::Refused };
         self.add(&database, effect, changed(Setting::Storage, &*was.storage, &*is.storage));
+        self.storage_limit(was, is);
         self.add(&database, Effect::Interrupted, changed(Setting::Port, &was.port, &is.port));
         self.add(
             &database,

@@ -46,6 +46,13 @@ impl Comparison<'_> {
                     env!("CARGO_PKG_REPOSITORY"),
                     "/blob/main/docs/aws/networks.md#hand-a-network-over"
                 )
+            } else if [old, new]
+                .iter()
+                .flat_map(|topology| &topology.network.id)
+                .any(|id| id.variable().is_some())
+            {
+                "only Terraform knows the value of a variable. If the ids stay the same, `terraform plan` shows no change. \
+                 Otherwise apply the new topology as a second cluster, and move the data there"
             } else {
                 "the former VPC stays, and all resources in it are created again in the other one. Apply the new topology as a \
                  second cluster instead, and move the data there"

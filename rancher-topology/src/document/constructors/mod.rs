@@ -145,7 +145,7 @@ constructor! {
     Database(engine: DatabaseEngine) {engine: engine.into()}
     port observed_address create_as subnets groups instance_type storage max_connections character_set standby tls
     backup_days maintenance_window users password title allow renamed_from placement witness replication settings extensions
-    packages backup labels locale
+    packages backup labels locale max_storage
 }
 
 constructor! {

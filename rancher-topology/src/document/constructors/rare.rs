@@ -160,7 +160,7 @@ constructor! {
     /// assert_eq!(*disk.size, 100);
     /// ```
     DataDisk(size: u32, mount: &str) {size: size.into(), mount: mount.to_owned().into()}
-    snapshots
+    snapshots iops throughput
 }
 
 constructor! {

@@ -92,7 +92,6 @@ const TYPES: &[(&str, Rows)] = &[
         "DataDisk",
         &[
             ("path mount_point", Key("mount")),
-            ("iops throughput", OVERRIDE),
             KMS_KEY,
             (
                 "type encrypted filesystem",
@@ -409,7 +408,8 @@ const OUTBOUND_RULE: Rows = &[
 
 const DATABASE: Rows = &[
     KMS_KEY,
-    ("max_allocated_storage iops performance_insights_enabled monitoring_interval", OVERRIDE),
+    ("max_allocated_storage", Key("max-storage")),
+    ("iops performance_insights_enabled monitoring_interval", OVERRIDE),
     ("replicas read_replicas", OWN_TERRAFORM),
     ("tags", TAGS),
     ("version engine_version image", Help("write product and version: `engine: mysql-8.4`")),

@@ -66,7 +66,9 @@ fn advice([first, second]: [&Topology; 2], key: &str, address: &str) -> String {
 
 pub(super) fn check([first, second]: [&Topology; 2], both: &str) -> Vec<Diagnostic> {
     let mut found = Vec::new();
-    let share_vpc = first.network.id.is_some() && first.network.id == second.network.id;
+    // Each environment gives a variable its own value.
+    let has_known_vpc = first.network.id.as_ref().is_some_and(|id| id.variable().is_none());
+    let share_vpc = has_known_vpc && first.network.id == second.network.id;
     if share_vpc || [first, second].iter().all(|own| *own.network.provider == Provider::Plain) {
         let taken: BTreeSet<String> = addresses(first).flat_map(|(all, ..)| all).collect();
         for (all, span, key) in addresses(second) {

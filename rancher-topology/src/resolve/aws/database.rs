@@ -179,6 +179,17 @@ fn sizes(database: &Database, spec: &document::Database, diagnostics: &mut Vec<D
                 .help("set `storage` to a number from 20 to 65536"),
         );
     }
+    // Source: Amazon RDS User Guide, "Managing capacity automatically with Amazon RDS storage autoscaling".
+    let least = database.storage.saturating_add(database.storage.div_ceil(10));
+    if let Some(most) = spec.max_storage.as_ref().filter(|most| !(least..=65_536).contains(&most.value)) {
+        let message =
+            format!("`{}` cannot grow from {} to {} GiB", database.name, *database.storage, most.value);
+        diagnostics.push(
+            Diagnostic::error("aws-database-storage", message, most.span)
+                .why("RDS grows by at least a tenth, and supports 65536 GiB")
+                .help(format!("set `max-storage` to a number from {least} to 65536, or remove it")),
+        );
+    }
     if !(10..=100_000).contains(&*database.max_connections) {
         let message = format!("`{}` accepts {} connections", database.name, *database.max_connections);
         diagnostics.push(

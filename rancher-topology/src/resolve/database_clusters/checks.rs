@@ -210,6 +210,7 @@ fn keys_of_providers(spec: &Database, errors: &mut Vec<Diagnostic>) {
         ("groups", spec.groups.as_ref().and_then(span_of), of_rds),
         ("instance-type", span_of(&spec.instance_type), of_rds),
         ("storage", span_of(&spec.storage), of_rds),
+        ("max-storage", span_of(&spec.max_storage), of_rds),
         ("character-set", span_of(&spec.character_set), of_rds),
         ("maintenance-window", span_of(&spec.maintenance_window), of_rds),
         ("renamed-from", span_of(&spec.renamed_from), of_rds),

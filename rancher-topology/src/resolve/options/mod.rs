@@ -72,6 +72,7 @@ impl Resolver<'_> {
                 .pop(),
             secrets: self.secret_files(spec),
             volume_owner: self.volume_owner(spec),
+            needed_open_files: None,
             container_name: spec.container_name.as_deref().filter(|own| **own != name.value).cloned(),
             aliases: spec.aliases.iter().map(|alias| alias.value.clone()).collect(),
             addresses: self

@@ -127,13 +127,17 @@ fn ulimits(needs: &Needs<'_>, spec: &document::Service, service: &mut Service) {
     for row in needs.limits(&needs.facts.ulimits) {
         let name = row.name.as_str();
         let is_set = service.options.ulimits.iter().any(|(own, _)| own == name);
-        if is_set || (name == OPEN_FILES && spec.run.is_none()) {
+        if is_set {
             continue;
         }
         let hard = if name == OPEN_FILES { row.value.max(HARD_OPEN_FILES) } else { row.value };
         let limit = Ulimit { soft: row.value, hard };
-        service.options.ulimits.push((name.to_owned(), limit));
-        record(service, "ulimits", format!("{name}={limit}"));
+        if name == OPEN_FILES && spec.run.is_none() {
+            service.options.needed_open_files = Some(limit);
+        } else {
+            service.options.ulimits.push((name.to_owned(), limit));
+            record(service, "ulimits", format!("{name}={limit}"));
+        }
     }
 }
 

@@ -23,11 +23,6 @@
   any_errors_fatal: true
   vars_files: [vars.yaml]
   tasks:
-    - name: Check that the topology needs no step that this playbook lacks
-      ansible.builtin.fail: {msg: ["{{ needs_deploy }}", Nothing was changed.]}
-      when: needs_deploy is defined
-      run_once: true
-
     - name: Copy the files
       ansible.builtin.import_tasks: copy.yaml
 

@@ -52,16 +52,16 @@ resource "aws_vpc_security_group_ingress_rule" "server-nodes" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "server-nodes" {
   for_each = {
-    "80/tcp to 0.0.0.0/0"        = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp to 0.0.0.0/0"       = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "2181/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 2181, to_port = 2181, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "2888/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 2888, to_port = 2888, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "3306/tcp to rancher-ext-db" = { ip_protocol = "tcp", from_port = 3306, to_port = 3306, group = aws_security_group.rancher-ext-db.id, description = "rancher-ext-db (assumed)" }
-    "3888/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 3888, to_port = 3888, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "6379/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "123/udp to 0.0.0.0/0"       = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "500/udp to server-nodes"    = { ip_protocol = "udp", from_port = 500, to_port = 500, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "4500/udp to server-nodes"   = { ip_protocol = "udp", from_port = 4500, to_port = 4500, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
+    "80/tcp to 0.0.0.0/0"        = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "mgmt-host to internet" }
+    "443/tcp to 0.0.0.0/0"       = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "management_go-machine-service, management_rancher-compose-executor and mgmt-host to internet and rancher-ext-lb" }
+    "2181/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 2181, to_port = 2181, group = aws_security_group.server-nodes.id, description = "rancher-ha-cattle to rancher-ha-zk" }
+    "2888/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 2888, to_port = 2888, group = aws_security_group.server-nodes.id, description = "rancher-ha-zk to rancher-ha-zk" }
+    "3306/tcp to rancher-ext-db" = { ip_protocol = "tcp", from_port = 3306, to_port = 3306, group = aws_security_group.rancher-ext-db.id, description = "rancher-ha and rancher-ha-cattle to rancher-ext-db" }
+    "3888/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 3888, to_port = 3888, group = aws_security_group.server-nodes.id, description = "rancher-ha-zk to rancher-ha-zk" }
+    "6379/tcp to server-nodes"   = { ip_protocol = "tcp", from_port = 6379, to_port = 6379, group = aws_security_group.server-nodes.id, description = "rancher-ha-cattle to rancher-ha-redis" }
+    "123/udp to 0.0.0.0/0"       = { ip_protocol = "udp", from_port = 123, to_port = 123, cidr_ipv4 = "0.0.0.0/0", description = "mgmt-host to internet" }
+    "500/udp to server-nodes"    = { ip_protocol = "udp", from_port = 500, to_port = 500, group = aws_security_group.server-nodes.id, description = "NetworkAgent to NetworkAgent" }
+    "4500/udp to server-nodes"   = { ip_protocol = "udp", from_port = 4500, to_port = 4500, group = aws_security_group.server-nodes.id, description = "NetworkAgent to NetworkAgent" }
   }
 
   security_group_id            = aws_security_group.server-nodes.id
@@ -96,9 +96,9 @@ resource "aws_security_group" "rancher-ext-lb" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "rancher-ext-lb" {
   for_each = {
-    "80/tcp from 0.0.0.0/0"   = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "443/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
-    "8080/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, cidr_ipv4 = "0.0.0.0/0", description = "internet (assumed)" }
+    "80/tcp from 0.0.0.0/0"   = { ip_protocol = "tcp", from_port = 80, to_port = 80, cidr_ipv4 = "0.0.0.0/0", description = "internet to rancher-ext-lb" }
+    "443/tcp from 0.0.0.0/0"  = { ip_protocol = "tcp", from_port = 443, to_port = 443, cidr_ipv4 = "0.0.0.0/0", description = "internet, management_go-machine-service and management_rancher-compose-executor to rancher-ext-lb" }
+    "8080/tcp from 0.0.0.0/0" = { ip_protocol = "tcp", from_port = 8080, to_port = 8080, cidr_ipv4 = "0.0.0.0/0", description = "internet to rancher-ext-lb" }
   }
 
   security_group_id            = aws_security_group.rancher-ext-lb.id
@@ -115,8 +115,8 @@ resource "aws_vpc_security_group_ingress_rule" "rancher-ext-lb" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_egress_rule" "rancher-ext-lb" {
   for_each = {
-    "81/tcp to server-nodes"  = { ip_protocol = "tcp", from_port = 81, to_port = 81, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
-    "444/tcp to server-nodes" = { ip_protocol = "tcp", from_port = 444, to_port = 444, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
+    "81/tcp to server-nodes"  = { ip_protocol = "tcp", from_port = 81, to_port = 81, group = aws_security_group.server-nodes.id, description = "rancher-ext-lb to management_load-balancer" }
+    "444/tcp to server-nodes" = { ip_protocol = "tcp", from_port = 444, to_port = 444, group = aws_security_group.server-nodes.id, description = "rancher-ext-lb to management_load-balancer" }
   }
 
   security_group_id            = aws_security_group.rancher-ext-lb.id
@@ -151,7 +151,7 @@ resource "aws_security_group" "rancher-ext-db" {
 # Default: the topology file sets no such rules, so only the declared flows are allowed.
 resource "aws_vpc_security_group_ingress_rule" "rancher-ext-db" {
   for_each = {
-    "3306/tcp from server-nodes" = { ip_protocol = "tcp", from_port = 3306, to_port = 3306, group = aws_security_group.server-nodes.id, description = "mgmt-host (assumed)" }
+    "3306/tcp from server-nodes" = { ip_protocol = "tcp", from_port = 3306, to_port = 3306, group = aws_security_group.server-nodes.id, description = "rancher-ha and rancher-ha-cattle to rancher-ext-db" }
   }
 
   security_group_id            = aws_security_group.rancher-ext-db.id

@@ -31,6 +31,8 @@ pub(super) struct Runbook {
     /// Two environments can have nodes and secrets of the same names, so these paths have the environment.
     secrets_file: Option<String>,
     environment: Option<Raw>,
+    /// `true` if the state of Terraform belongs to the user's root module.
+    is_module: bool,
     /// The proxies that visitors reach at their own addresses.
     proxies: String,
     has_acme: bool,
@@ -158,6 +160,7 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
         rollback_to: lines.of("rollback", &["--to", "NUMBER"])?,
         restart: lines.of("restart", &["SERVICE"])?,
         repository: Raw::word(env!("CARGO_PKG_REPOSITORY")),
+        is_module: topology.network.terraform_module,
         secrets_file: lines.secrets_file.clone(),
         environment: topology.environment.as_ref().map(Raw::name),
         proxies: node_names(topology, &proxies(topology)),

@@ -3,8 +3,9 @@
 //! The server has no login, so it shows no file that can contain the value of a secret. It never reads a file from the disk.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
 use rancher_topology::Diagnostic;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::NodeId;
@@ -22,6 +23,8 @@ const MOST_NODES: usize = 3;
 /// The lints that find the value of a secret in the topology file.
 const SECRET_LINTS: [&str; 2] = ["literal-secret", "possible-secret"];
 
+pub(super) type FilesByOwner = BTreeMap<(NodeId, String), Vec<String>>;
+
 impl Page<'_> {
     /// Returns the files of the cluster, and those of the first node of each column.
     fn tree(&self) -> &Tree {
@@ -31,11 +34,10 @@ impl Page<'_> {
         })
     }
 
-    /// Lists the files below a folder that `is_wanted` accepts by their names and contents.
-    fn folder(&self, folder: &str, is_wanted: impl Fn(&str, &str) -> bool) -> Block {
-        let files = self.tree().below(folder).map(|(path, file)| (&path.as_str()[folder.len()..], file));
-        let files = files.filter(|(name, file)| is_wanted(name, &file.contents));
-        Block::new(Form::Files, folder, files.map(|(name, _)| vec![name.into()]))
+    /// Lists the files below a folder that `is_wanted` accepts by their names.
+    fn folder(&self, folder: &str, is_wanted: impl Fn(&str) -> bool) -> Block {
+        let names = self.tree().below(folder).map(|(path, _)| &path.as_str()[folder.len()..]);
+        Block::new(Form::Files, folder, names.filter(|name| is_wanted(name)).map(|name| vec![name.into()]))
     }
 
     /// Lists the files of the nodes first, because those run the cluster.
@@ -52,7 +54,7 @@ impl Page<'_> {
         folders.retain(|folder| !["docs/", "mkdocs/", "nodes/"].contains(folder));
         // `deploy` does not use the playbook.
         folders.sort_by_key(|folder| *folder == "ansible/");
-        blocks.extend(folders.into_iter().map(|folder| self.folder(folder, |_, _| true)));
+        blocks.extend(folders.into_iter().map(|folder| self.folder(folder, |_| true)));
         let documents = [
             "README.md",
             "access.md",
@@ -111,7 +113,24 @@ impl Page<'_> {
     }
 
     pub(super) fn files_of_node(&self, node: NodeId) -> Block {
-        self.folder(&format!("nodes/{}/", self.analysis.topology[node].name), |_, _| true)
+        self.folder(&format!("nodes/{}/", self.analysis.topology[node].name), |_| true)
+    }
+
+    /// Returns the files in the folder of each column's first node, by the name of their service or container.
+    fn files_by_owner(&self) -> &FilesByOwner {
+        self.files_by_owner.get_or_init(|| {
+            let mut files = FilesByOwner::new();
+            for node in self.map.columns.all.iter().map(|column| column.nodes[0]) {
+                let folder = format!("nodes/{}/", self.analysis.topology[node].name);
+                for (path, file) in self.tree().below(&folder) {
+                    let name = &path.as_str()[folder.len()..];
+                    for owner in owners(name, &file.contents) {
+                        files.entry((node, owner.to_owned())).or_default().push(name.to_owned());
+                    }
+                }
+            }
+            files
+        })
     }
 
     /// Lists the files that define a row.
@@ -125,25 +144,15 @@ impl Page<'_> {
         let containers: Vec<_> = instances.map(|id| topology.container_name(id)).collect();
         let names: BTreeSet<&str> =
             services.iter().map(|id| &topology[*id].name).chain(&containers).map(Name::as_str).collect();
-        // A service has folders and units with its name, or else an entry in a compose file.
-        let is_own = |file: &str, text: &str| {
-            let owner = file
-                .strip_prefix("files/")
-                .or(file.strip_prefix("processes/"))
-                .and_then(|rest| rest.split('/').next());
-            let job = file.split_once("job@").and_then(|(_, rest)| Some(rest.rsplit_once('.')?.0));
-            let keys = text.lines().filter_map(|line| line.strip_circumfix("  ", ':'));
-            owner.or(job).is_some_and(|name| names.contains(name))
-                || file.starts_with("compose.")
-                    && keys.map(|key| key.trim_matches('"')).any(|key| names.contains(key))
-        };
-        let mut blocks: Vec<Block> = nodes
-            .into_iter()
-            .filter(|_| !names.is_empty())
-            .map(|node| self.folder(&format!("nodes/{}/", topology[node].name), is_own))
-            .collect();
+        let mut blocks = Vec::new();
+        for node in nodes.into_iter().filter(|_| !names.is_empty()) {
+            let owned =
+                names.iter().filter_map(|name| self.files_by_owner().get(&(node, (*name).to_owned())));
+            let files = owned.flatten().sorted().dedup().map(|file| vec![file.as_str().into()]);
+            blocks.push(Block::new(Form::Files, format!("nodes/{}/", topology[node].name).as_str(), files));
+        }
         let (_, name) = row.subject.named(topology);
-        let is_wanted = |file: &str, _: &str| match row.subject {
+        let is_wanted = |file: &str| match row.subject {
             Subject::Balancer(_) => file.starts_with("load-balancers"),
             Subject::Database(id) if topology[id].create_as.is_cache() => file == "caches.tf",
             Subject::Database(_) => file == "databases.tf",
@@ -155,4 +164,19 @@ impl Page<'_> {
         );
         blocks
     }
+}
+
+/// A service has folders and units with its name, or else an entry in a compose file.
+fn owners<'f>(file: &'f str, text: &'f str) -> Vec<&'f str> {
+    let in_folder = file
+        .strip_prefix("files/")
+        .or(file.strip_prefix("processes/"))
+        .and_then(|rest| rest.split('/').next());
+    let job = file.split_once("job@").and_then(|(_, rest)| Some(rest.rsplit_once('.')?.0));
+    let mut owners = Vec::from_iter(in_folder.or(job));
+    if file.starts_with("compose.") {
+        let keys = text.lines().filter_map(|line| line.strip_circumfix("  ", ':'));
+        owners.extend(keys.map(|key| key.trim_matches('"')));
+    }
+    owners
 }

@@ -49,6 +49,7 @@ pub(crate) struct Page<'t> {
     /// True for `serve`, which has time for one large question.
     is_served: bool,
     tree: OnceLock<Cow<'t, Tree>>,
+    files_by_owner: OnceLock<files::FilesByOwner>,
     search: OnceLock<Option<Search>>,
 }
 
@@ -138,8 +139,20 @@ impl<'t> Page<'t> {
         )
         .chain(map.edges.iter().enumerate().map(|(position, edge)| (map.flow_id(edge), Item::Flow(position))))
         .collect();
-        let (tree, search) = Default::default();
-        Some(Self { analysis, report, templates, map, words, items, arrows, is_served, tree, search })
+        let (tree, files_by_owner, search) = Default::default();
+        Some(Self {
+            analysis,
+            report,
+            templates,
+            map,
+            words,
+            items,
+            arrows,
+            is_served,
+            tree,
+            files_by_owner,
+            search,
+        })
     }
 
     /// Renders `docs/map.svg`.

@@ -82,7 +82,7 @@ fn serve_opens_the_rendered_files_and_lists_those_of_the_nodes_first() {
     let (tree, files) = (rendered.unwrap().unwrap().tree, served_files(SHOP));
     let mut folders: Vec<&str> = files.iter().map(|(path, _)| path.split('/').next().unwrap()).collect();
     folders.dedup();
-    assert_eq!(folders, ["nodes", "ansible", "docs"]);
+    assert_eq!(folders, ["nodes", "docs"]);
     for (path, text) in &files {
         assert_eq!(text.as_deref(), Some(&*tree.get(path).unwrap().contents), "{path}");
     }
