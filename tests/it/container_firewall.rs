@@ -191,5 +191,8 @@ fn the_plan_names_the_side_effects_of_an_edit() {
 #[test]
 fn a_node_behind_a_nat_reaches_its_own_proxy_at_the_public_address() {
     let rules = Project::new(&shop("enforce")).render().of_node("shop-1/iptables/chains.v4");
-    assert_says(&rules, "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"web to sites\" -j RETURN");
+    assert_says(
+        &rules,
+        "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"web to sites\" -j RETURN",
+    );
 }

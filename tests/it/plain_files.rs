@@ -105,6 +105,32 @@ fn a_note_names_each_key_that_needs_the_installer() {
 }
 
 #[test]
+fn the_unit_needs_the_password_of_a_registry_only_if_a_container_has_it_too() {
+    let text = format!("registries: {{example.com: {{user: me, password: {{secret: TOKEN}}}}}}{SHOP}")
+        .edited("nginx:", "example.com/web:");
+    for (secret, expected) in [("KEY", "KEY=\n"), ("TOKEN", "TOKEN=\n")] {
+        let tree = plain(&text.edited("{secret: KEY}", &format!("{{secret: {secret}}}"))).tree;
+        let names = file(&tree, "nodes/a/secrets.env.example")
+            .split_inclusive('\n')
+            .filter(|line| !line.starts_with('#'));
+        assert_eq!(names.collect::<String>(), expected);
+    }
+}
+
+#[test]
+fn only_the_plain_rules_expect_the_resolver_of_a_vpc() {
+    let aws = "name: shop\nnetwork: {name: vpc, provider: aws, cidr: 10.0.0.0/16, subnets: {a: {cidr: 10.0.1.0/24, zone: eu-west-1a}}}\n\
+               nodes: {app: {first-address: 10.0.1.10, os: debian-13, engine: docker-26.1}}\nservices: {web: {image: 'nginx:1.29.1'}}\n";
+    for (text, is_needed) in [(aws.to_owned(), true), (aws.edited("26.1", "28.0"), false)] {
+        let tree = rendered_part(&text, &Selection::only(["iptables", "install"])).tree;
+        let has_rule = |name: &str| {
+            file(&tree, &format!("nodes/app-1/iptables/{name}")).contains("-d 10.0.0.2/32 -p udp --dport 53")
+        };
+        assert_eq!([has_rule("complete/rules.v4"), has_rule("chains.v4")], [is_needed, false]);
+    }
+}
+
+#[test]
 fn a_default_owner_spares_an_existing_folder() {
     for (keys, entry) in
         [("user: '999'", "d /srv/cache - :999 :0"), ("volume-owner: '999:998'", "d /srv/cache - 999 998")]

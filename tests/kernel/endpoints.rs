@@ -48,7 +48,7 @@ s.sendto(bytes(24), ('10.0.1.10', 0))";
         ] {
             let count = || -> u64 {
                 let list = shell("iptables -t mangle -nvxL RANCHER-GEN-HOST", "");
-                let own = list.lines().filter(|line| line.contains(&format!("/* {comment} */")));
+                let own = list.lines().filter(|line| line.contains(&format!("/* {comment} ")));
                 own.map(|line| line.split_whitespace().next().unwrap().parse::<u64>().unwrap()).sum()
             };
             let before = count();

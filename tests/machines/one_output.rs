@@ -82,6 +82,7 @@ const MORE_SERVICES: &str = r#"
     health: {probe: {http: {port: 80, path: /}}, interval: 1s}
     volumes: /srv/cache:/cache
     volume-owner: "1234:1234"
+    backup: {schedule: daily, copy: stopped}
   worker:
     image: nginx:1.29.1
     after: cache
@@ -98,6 +99,7 @@ const MORE_SERVICES: &str = r#"
     user: nobody
     data: /var/lib/agent
     files: {/etc/agent.conf: {text: "key = ${{ secret TOKEN }}", mode: "0600", owner: nobody}}
+backups: {to: /var/backups/shop}
 "#;
 
 #[test]
@@ -143,6 +145,17 @@ fn the_plain_files_run_the_services_behind_both_firewalls_also_after_a_reboot() 
     assert_eq!((cluster.run(NODE, rules), cluster.run(NODE, "docker inspect -f {{.Id}} web")), (before, web));
 
     reboot(&mut cluster);
+    assert_works(&cluster);
+
+    cluster.offer(NODE, "restic");
+    let backup = "apt-get update -qq && apt-get install -y -qq restic >/dev/null && mkdir /var/backups/shop && echo kept >/srv/cache/page
+        for job in backup-cache check-backup-cache; do
+            echo BACKUP_PASSWORD=long-enough-for-a-test | install -D -m 600 /dev/stdin /var/lib/rancher-gen/jobs/$job/secrets.env
+            systemctl start rancher-gen-job@$job || { journalctl -u rancher-gen-job@$job >&2; exit 1; }
+        done
+        RESTIC_PASSWORD=long-enough-for-a-test restic -q -r /var/backups/shop/* restore latest --target /tmp/restored >&2
+        find /tmp/restored -name page -exec cat {} +";
+    assert_eq!(cluster.run(NODE, backup), "kept");
     assert_works(&cluster);
 }
 

@@ -1,5 +1,6 @@
 //! The previous render in a folder, which shows what runs. A new default must not change that silently.
 
+use std::cell::OnceCell;
 use std::path::Path;
 
 use rancher_topology::Topology;
@@ -14,32 +15,41 @@ use crate::tree;
 /// The user deletes this file, so it is not in the manifest.
 const STOP_FILE: &str = "terraform/moved-listener-rules.tf";
 
-/// Returns the topology file of the previous complete render, in the present format.
-pub(super) fn source(out: &Path, chosen: Option<&str>) -> Result<Option<String>, Failure> {
-    migrated(out, tree::source(out)?, chosen)
+/// A folder that `render` has written before, or an empty one.
+pub(super) struct EarlierRender<'a> {
+    out: &'a Path,
+    environment: Option<&'a str>,
+    /// The recorded mode of the container firewall. No folder of rancher-gen 0.1 has one.
+    mode: Option<String>,
+    /// The topology file of the last complete render, in the present format.
+    pub(super) source: Option<String>,
+    topology: OnceCell<Option<Topology>>,
 }
 
-/// Returns the topology of the previous complete render, if it still loads.
-pub(super) fn topology(out: &Path, chosen: Option<&str>) -> Result<Option<Topology>, Failure> {
-    Ok(source(out, chosen)?.and_then(|text| environment::load_earlier(&text, chosen).ok()))
-}
-
-/// Like [`topology`], for the previous render of the Terraform files.
-pub(super) fn terraform_topology(out: &Path, chosen: Option<&str>) -> Result<Option<Topology>, Failure> {
-    let text = migrated(out, tree::terraform_source(out)?, chosen)?;
-    Ok(text.and_then(|text| environment::load_earlier(&text, chosen).ok()))
-}
-
-fn migrated(out: &Path, text: Option<String>, chosen: Option<&str>) -> Result<Option<String>, Failure> {
-    if has_present_format(out)? {
-        return Ok(text);
+impl<'a> EarlierRender<'a> {
+    pub(super) fn open(out: &'a Path, environment: Option<&'a str>) -> Result<Self, Failure> {
+        let mode = tree::container_firewall(out)?;
+        let mut earlier = Self { out, environment, mode, source: None, topology: OnceCell::new() };
+        earlier.source = tree::source(out)?.map(|text| earlier.migrated(text));
+        Ok(earlier)
     }
-    Ok(text.map(|text| environment::migrated(&text, chosen)))
-}
 
-/// No folder of rancher-gen 0.1 has a record of the mode.
-fn has_present_format(out: &Path) -> Result<bool, Failure> {
-    Ok(tree::container_firewall(out)?.is_some())
+    /// Returns the topology of the last complete render, if it still loads.
+    pub(super) fn topology(&self) -> Option<&Topology> {
+        self.topology
+            .get_or_init(|| environment::load_earlier(self.source.as_ref()?, self.environment).ok())
+            .as_ref()
+    }
+
+    /// Like [`Self::topology`], for the last render of the Terraform files.
+    pub(super) fn terraform_topology(&self) -> Result<Option<Topology>, Failure> {
+        let text = tree::terraform_source(self.out)?.map(|text| self.migrated(text));
+        Ok(text.and_then(|text| environment::load_earlier(&text, self.environment).ok()))
+    }
+
+    fn migrated(&self, text: String) -> String {
+        if self.mode.is_some() { text } else { environment::migrated(&text, self.environment) }
+    }
 }
 
 /// Records the mode of the container firewall, which also marks the folder as one of the present format.
@@ -53,32 +63,35 @@ fn mode_of(topology: &Topology) -> Option<ContainerFirewall> {
 }
 
 /// Returns whether the containers of a folder have a firewall, or `None` if it has no containers.
-fn had_firewall(out: &Path, chosen: Option<&str>) -> Result<Option<bool>, Failure> {
-    let outputs = tree::outputs_below(out, "nodes/")?;
+fn had_firewall(earlier: &EarlierRender<'_>) -> Result<Option<bool>, Failure> {
+    let outputs = tree::outputs_below(earlier.out, "nodes/")?;
     if !outputs.contains("compose") && !outputs.contains("iptables") {
         return Ok(None);
     }
-    Ok(match tree::container_firewall(out)? {
+    Ok(match &earlier.mode {
         Some(mode) if mode.is_empty() => None,
-        Some(mode) => Some(mode != ContainerFirewall::Off.to_string()),
+        Some(mode) => Some(*mode != ContainerFirewall::Off.to_string()),
         // A folder of rancher-gen 0.1 has only its topology file, and a partial one not even that.
-        None => match topology(out, chosen)? {
-            Some(old) => mode_of(&old).map(|mode| mode != ContainerFirewall::Off),
+        None => match earlier.topology() {
+            Some(old) => mode_of(old).map(|mode| mode != ContainerFirewall::Off),
             None => Some(false),
         },
     })
 }
 
 /// Refuses a default that turns the container firewall of a folder on or off.
-pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Result<(), Failure> {
+pub(super) fn check_container_firewall(
+    earlier: &EarlierRender<'_>,
+    topology: &Topology,
+) -> Result<(), Failure> {
     if !topology.container_firewall.is_assumed() || mode_of(topology).is_none() {
         return Ok(());
     }
     let has_firewall = topology.has_container_firewall();
-    if had_firewall(out, topology.environment.as_deref())?.is_none_or(|before| before == has_firewall) {
+    if had_firewall(earlier)?.is_none_or(|before| before == has_firewall) {
         return Ok(());
     }
-    let folder = out.display();
+    let folder = earlier.out.display();
     if !has_firewall {
         let message = format!(
             "the containers in {folder} would lose their firewall, because a pool has a Docker before 20.10"
@@ -99,8 +112,9 @@ pub(super) fn check_container_firewall(out: &Path, topology: &Topology) -> Resul
 /// Stops the next `terraform apply`, if the folder has listener rules that were numbered by their positions. Returns a warning.
 ///
 /// Terraform deletes the old rules and creates the new ones in no order, so requests can reach another site meanwhile.
-pub(super) fn stop_moving_listener_rules(out: &Path, chosen: Option<&str>) -> Result<String, Failure> {
-    if has_present_format(out)?
+pub(super) fn stop_moving_listener_rules(earlier: &EarlierRender<'_>) -> Result<String, Failure> {
+    let (out, chosen) = (earlier.out, earlier.environment);
+    if earlier.mode.is_some()
         || !tree::terraform_source(out)?.is_some_and(|text| had_rules_by_position(&text, chosen))
     {
         return Ok(String::new());

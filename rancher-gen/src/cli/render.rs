@@ -11,6 +11,7 @@ use rancher_topology::{Severity, Topology};
 
 use super::apply::Apply;
 use super::diff::{data, restart};
+use super::earlier_render::EarlierRender;
 use super::input::Input;
 use super::project::SourceArgs;
 use super::validate::Deny;
@@ -131,6 +132,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         super::print(&lines.iter().flat_map(|line| [line, "\n"]).collect::<String>())?;
         return Ok(if differences.is_empty() { Exit::Done } else { Exit::No });
     }
+    let earlier = EarlierRender::open(&args.out, args.input.environment())?;
     let exists = args.out.exists();
     let old = |path: &str| exists.then(|| std::fs::read_to_string(args.out.join(path)).ok())?;
     let mut restarts = String::new();
@@ -143,23 +145,23 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     for own in outdated(topology, &tree, old) {
         let _ = writeln!(restarts, "note: run install.sh --restart to load changed files: {}", restart(&own));
     }
-    restarts += &left_behind(&args.out, topology)?;
+    restarts += &left_behind(&earlier, topology);
     let has_terraform = selection.has("terraform") && selection.node.is_none();
     if has_terraform {
-        restarts += &next_apply(&args.out, &source.name, topology, &tree)?;
+        restarts += &next_apply(&earlier, &args.out, &source.name, topology, &tree)?;
     }
     if args.diff {
         let differences = tree::check(&tree, &args.out, &scope)?;
-        withhold_earlier(args, &project, &differences, &mut tree)?;
+        withhold_earlier(&earlier, &args.out, &project, &differences, &mut tree);
         let diff = tree::diff(&tree, &args.out, &scope)?;
         super::tell(&super::changed_files::summary(&differences));
         super::print(&super::coloured(&diff))?;
         super::tell(&restarts);
         return Ok(if diff.is_empty() { Exit::Done } else { Exit::No });
     }
-    earlier_render::check_container_firewall(&args.out, topology)?;
+    earlier_render::check_container_firewall(&earlier, topology)?;
     if has_terraform {
-        restarts += &earlier_render::stop_moving_listener_rules(&args.out, args.input.environment())?;
+        restarts += &earlier_render::stop_moving_listener_rules(&earlier)?;
     }
     let written = tree::write(&tree, &args.out, &Options { force: args.force, scope: &scope })?;
     if let Some(name) = &topology.environment {
@@ -213,35 +215,36 @@ fn selection(args: &Args, topology: &Topology, present: &BTreeSet<String>) -> Re
 ///
 /// Without the previous topology, any configuration file in the folder can be one.
 fn withhold_earlier(
-    args: &Args,
+    earlier: &EarlierRender<'_>,
+    out: &Path,
     project: &SourceFiles,
     differences: &[tree::Difference],
     tree: &mut tree::Tree,
-) -> Result<(), Failure> {
-    let out = &args.out;
-    if let Some(old) = earlier_render::topology(out, args.input.environment())? {
-        output::withhold(&old, tree, |file| {
-            file.source.as_ref().is_some_and(|path| project.is_outside(path))
-        });
+) {
+    if let Some(old) = earlier.topology() {
+        output::withhold(old, tree, |file| file.source.as_ref().is_some_and(|path| project.is_outside(path)));
     } else {
         let paths = differences.iter().map(|own| own.path.clone());
         output::withhold_configuration(tree, paths.filter(|path| out.join(path).exists()));
     }
-    Ok(())
 }
 
 /// Returns notes about stored data that services can no longer find since the previous render.
-fn left_behind(out: &Path, new: &Topology) -> Result<String, Failure> {
-    let Some(old) = earlier_render::topology(out, new.environment.as_deref())? else {
-        return Ok(String::new());
-    };
-    let data = data::all(&old, new, &data_changes(&old, new));
-    Ok(data.iter().flat_map(|one| ["note: ", &one.message, "\n"]).collect())
+fn left_behind(earlier: &EarlierRender<'_>, new: &Topology) -> String {
+    let Some(old) = earlier.topology() else { return String::new() };
+    let data = data::all(old, new, &data_changes(old, new));
+    data.iter().flat_map(|one| ["note: ", &one.message, "\n"]).collect()
 }
 
 /// Returns a warning about the effects of the next `terraform apply`, compared with the previous render.
-fn next_apply(out: &Path, file: &str, new: &Topology, tree: &tree::Tree) -> Result<String, Failure> {
-    let Some(old) = earlier_render::terraform_topology(out, new.environment.as_deref())? else {
+fn next_apply(
+    earlier: &EarlierRender<'_>,
+    out: &Path,
+    file: &str,
+    new: &Topology,
+    tree: &tree::Tree,
+) -> Result<String, Failure> {
+    let Some(old) = earlier.terraform_topology()? else {
         let mut files = tree.iter().filter(|(_, file)| file.output == "terraform");
         let differs = files.any(|(path, file)| {
             std::fs::read_to_string(out.join(path.as_str())).is_ok_and(|old| *old != *file.contents)

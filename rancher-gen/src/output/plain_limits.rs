@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rancher_topology::Topology;
 use rancher_topology::document::{ContainerFirewall, Provider, Restart};
-use rancher_topology::policy::containers::{ContainerDestination, container_rules};
+use rancher_topology::flow::FlowEndpoint;
 use rancher_topology::topology::{Known, NodeId, Service, ServiceId, ServiceKind};
 
 use super::docs::many;
@@ -45,7 +45,7 @@ pub(super) fn notes(cx: &Context<'_>, selection: &Selection) -> Vec<String> {
     add("`certificate`", "nothing creates it", &|placed| placed.service.certificate.is_some());
     add(
         "`health`",
-        "nothing runs the check, and `after` does not wait for it. An image needs a known shell, or a `command`",
+        "Docker runs no check, and `after` does not wait for one. Only a container can have it, with a known image or a `command`",
         &|placed| {
             let Placed { service, node, .. } = *placed;
             service.health.is_some()
@@ -55,7 +55,7 @@ pub(super) fn notes(cx: &Context<'_>, selection: &Selection) -> Vec<String> {
     );
     add(
         "the job",
-        "it has no schedule, so start its unit yourself before the services that wait for it",
+        "nothing runs it. Start what it needs with `docker compose up -d --wait SERVICE`, then its unit, and then the others",
         &|placed| placed.service.runs_once(),
     );
     add("the registry", "run `docker login` on the node, or give Docker a credential helper", &|placed| {
@@ -99,14 +99,14 @@ fn of_cluster(topology: &Topology) -> Vec<String> {
         (topology.wireguard.is_some(), "`mesh`", not_set_up),
         (!topology.database_clusters.is_empty(), "`placement` of a database", not_set_up),
         (
-            topology.acme.is_some(),
+            topology.acme.as_ref().is_some_and(|acme| acme.proxies.len() > 1),
             "the certificates of `domain`",
-            "only `deploy` gives the proxies their account key",
+            "all proxies need one account key. Copy it with `export-key` and `import-key` of /etc/haproxy/acme.sh",
         ),
         (
             topology.backups.is_some(),
             "`backups`",
-            "NO BACKUP IS MADE, because only install.sh or `deploy` sets them up",
+            "the timers make and check them, but `rancher-gen restore` does not work. Restore with restic",
         ),
         (topology.alerts.is_some(), "`alerts`", "none is sent"),
         (
@@ -144,8 +144,12 @@ fn lacks_resolvers(cx: &Context<'_>, placed: &Placed<'_>) -> bool {
     {
         return false;
     }
-    let rules = container_rules(topology, cx.flows, *id, *node);
-    rules.iter().any(|rule| {
-        matches!(rule.destination, ContainerDestination::Outside | ContainerDestination::Internet)
+    cx.flows.from(FlowEndpoint::Service(*id)).any(|flow| match flow.server {
+        FlowEndpoint::External(endpoint) => {
+            topology[endpoint].host.is_some() || topology[endpoint].is_anywhere()
+        }
+        FlowEndpoint::LoadBalancer(balancer) => topology[balancer].haproxy.is_none(),
+        FlowEndpoint::Internet | FlowEndpoint::Database(_) => true,
+        FlowEndpoint::Pool(_) | FlowEndpoint::Service(_) => false,
     })
 }

@@ -30,10 +30,9 @@ impl Tmpfiles {
         if lines.is_empty() { None } else { Some(Self { name: name.to_owned(), lines }) }
     }
 
-    /// Returns the command that applies the entries.
-    pub(super) fn command(&self) -> Vec<String> {
-        let path = format!("/etc/rancher-gen/tmpfiles.d/{}.conf", self.name);
-        vec!["/bin/systemd-tmpfiles".to_owned(), "--create".to_owned(), path]
+    /// Returns the path of the file on the node.
+    pub(super) fn path(&self) -> String {
+        format!("/etc/rancher-gen/tmpfiles.d/{}.conf", self.name)
     }
 
     pub(super) fn render(&self, node: &str, out: &mut Rendering) -> Result<(), RenderError> {

@@ -69,7 +69,7 @@ impl Resolver<'_> {
             );
         }
         let Some(throughput) = &spec.throughput else { return };
-        let iops = spec.iops.as_ref().map_or(BASE_IOPS, |iops| iops.value);
+        let iops = spec.iops.as_ref().map_or(BASE_IOPS, |iops| iops.value.max(BASE_IOPS));
         if !(125..=2_000).contains(&throughput.value) {
             let message = format!("a disk cannot transfer {} MiB per second", throughput.value);
             self.contradiction(throughput.span, message, "write a number from 125 to 2000");

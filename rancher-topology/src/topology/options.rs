@@ -195,15 +195,23 @@ impl Service {
         self.secrets_without_files().chain(self.secrets_in_files())
     }
 
+    /// Like [`Self::secrets`], without those that only the login to its registry needs.
+    pub fn secrets_of_server(&self) -> impl Iterator<Item = &Name> {
+        self.secrets_for_start().chain(self.secrets_in_files())
+    }
+
     /// Returns the secrets that the service needs apart from those within its `files`.
     pub(in crate::topology) fn secrets_without_files(&self) -> impl Iterator<Item = &Name> {
+        self.secrets_for_start().chain(self.registry().into_iter().flat_map(Registry::secrets))
+    }
+
+    fn secrets_for_start(&self) -> impl Iterator<Item = &Name> {
         let variables = self.environment.iter().filter_map(|(_, value)| match value {
             EnvironmentValue::Secret(name) => Some(name),
             _ => None,
         });
         let files = self.options.secrets.iter().map(|file| &file.secret);
-        let registry = self.registry().into_iter().flat_map(Registry::secrets);
-        variables.chain(files).chain(&self.secrets_in_text).chain(&self.secrets_in_manifests).chain(registry)
+        variables.chain(files).chain(&self.secrets_in_text).chain(&self.secrets_in_manifests)
     }
 }
 

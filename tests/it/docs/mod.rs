@@ -266,7 +266,11 @@ fn defaults_are_listed_with_their_reasons() {
     );
     // The wiki page has no group for the database, so its rules are generated from the declared flows.
     let database = &page.table("Security group rancher-ext-db")[1..];
-    assert_eq!(database, [["in", "3306/tcp", "server-nodes", "rancher-ha and rancher-ha-cattle to rancher-ext-db"].map(str::to_owned)]);
+    assert_eq!(
+        database,
+        [["in", "3306/tcp", "server-nodes", "rancher-ha and rancher-ha-cattle to rancher-ext-db"]
+            .map(str::to_owned)]
+    );
     assert!(page.headings.iter().any(|own| own == "Rules of security group server-nodes"));
     assert!(page.headings.iter().any(|own| own == "Security group rancher-ext-lb"));
 }

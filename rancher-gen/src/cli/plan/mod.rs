@@ -206,7 +206,7 @@ fn deployed(path: &Path, new: &Input, sources: SourceArgs) -> Result<Deployed, F
         let files = tree.iter().map(|(path, file)| (path.to_string(), Arc::clone(&file.contents)));
         return Ok(Deployed { topology, files: files.collect(), findings, unchecked });
     }
-    let Some(text) = super::earlier_render::source(path, new.environment())? else {
+    let Some(text) = super::earlier_render::EarlierRender::open(path, new.environment())?.source else {
         let folder = path.display();
         return Err(Failure::said(
             Exit::Usage,

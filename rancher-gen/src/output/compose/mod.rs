@@ -27,7 +27,7 @@ use itertools::Itertools as _;
 use rancher_topology::document::Restart;
 use rancher_topology::scalar::Name;
 use rancher_topology::topology::{
-    InstanceId, NodeId, Registry, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
+    InstanceId, NodeId, Service, ServiceId, ServiceNetwork, StartedBy, Topology,
 };
 
 use definitions::Definitions;
@@ -40,7 +40,8 @@ pub(super) use network::{
     UNIT as NETWORK_UNIT, aliases, bridges, creation as bridge_creation, words as network_words,
 };
 pub(super) use options::grace_seconds;
-pub(crate) use options::lines as option_lines;
+pub(crate) use options::{Additions, lines as option_lines};
+pub(super) use plain::SetupCommand;
 pub(super) use recreated::on_nodes;
 pub(crate) use recreated::{Recreated, outdated, recreated};
 pub(crate) use start::Order;
@@ -160,14 +161,11 @@ impl Stack {
     /// Returns the secrets that the containers use, without duplicates.
     #[must_use]
     pub(crate) fn secrets(&self, topology: &Topology) -> Vec<Name> {
-        let mut names = secrets_of(topology, &self.instances);
-        if self.is_plain() {
-            // Only the installer logs in to a registry.
-            let registries = self.services(topology).filter_map(Service::registry);
-            let logins: BTreeSet<&Name> = registries.flat_map(Registry::secrets).collect();
-            names.retain(|name| !logins.contains(name));
+        if !self.is_plain() {
+            return secrets_of(topology, &self.instances);
         }
-        names
+        // Only the installer logs in to a registry.
+        self.services(topology).flat_map(Service::secrets_of_server).cloned().sorted().dedup().collect()
     }
 
     /// Returns whether any container uses a secret.

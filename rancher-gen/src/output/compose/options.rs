@@ -1,26 +1,46 @@
 //! Container options as entries of a compose file, and the time that containers need to stop.
 
+use indexmap::IndexMap;
 use itertools::Itertools as _;
 use rancher_topology::document::compose::{Shape, service_key};
 use rancher_topology::scalar::Ulimit;
 use rancher_topology::topology::{InstanceId, OptionValue, Service, Topology};
 
 use super::{Dialect, Stack, words};
-use crate::output::iptables::hosts;
 use crate::quote::{self, Format, Unquotable};
 use crate::template::{Piece, Raw};
+
+/// The settings of a plain compose file that the installer would provide on the node.
+#[derive(Default)]
+pub(crate) struct Additions {
+    pub(super) open_files: Option<Ulimit>,
+    /// Entries of `extra_hosts`.
+    pub(super) neighbours: Vec<String>,
+}
 
 /// Returns a line `KEY: VALUE` for each option of a container. The forms of format 2.0 are also valid in format 1.
 pub(crate) fn lines(
     topology: &Topology,
     instance: InstanceId,
     dialect: Dialect,
+    additions: &Additions,
 ) -> Result<Vec<Raw>, Unquotable> {
     let service = &topology[topology[instance].service];
     let options = &service.options;
     let user = service.user.iter().map(|user| ("user", OptionValue::One(user.clone())));
     let mut lines = Vec::new();
-    for (key, value) in user.chain(options.stated_on(topology, topology[instance].node)) {
+    let mut entries: IndexMap<_, _> =
+        user.chain(options.stated_on(topology, topology[instance].node)).collect();
+    let mut limits = options.ulimits.clone();
+    if let Some(limit) = additions.open_files {
+        limits.push(("nofile".to_owned(), limit));
+        entries.entry("ulimits").or_insert(OptionValue::List(Vec::new()));
+    }
+    if !additions.neighbours.is_empty() {
+        let written = entries.shift_remove("extra-hosts").map_or_default(OptionValue::into_words);
+        entries.insert("extra-hosts", OptionValue::List([written, additions.neighbours.clone()].concat()));
+    }
+    for (key, value) in entries {
         let Some((key, shape)) = service_key(key).map(|row| (row.name, row.shape)) else { continue };
         let line = match (shape, value, options.cpus) {
             (Shape::Number | Shape::Memory, OptionValue::One(number), _) if number.parse::<i32>().is_ok() => {
@@ -32,7 +52,7 @@ pub(crate) fn lines(
             // `cpus` needs format 2.2. The quota counts microseconds in a period of 100 ms.
             (Shape::Processors, _, Some(cpus)) => format!("cpu_quota: {}", cpus.thousandths * 100),
             (Shape::Gpus, OptionValue::One(choice), _) => gpu_reservation(&choice),
-            (Shape::Ulimits, ..) => ulimits(&options.ulimits),
+            (Shape::Ulimits, ..) => ulimits(&limits),
             // Source: moby, `daemon/create.go`: this value resets the entrypoint.
             (Shape::Arguments, OptionValue::List(words), _) if words.is_empty() => {
                 "entrypoint: [\"\"]".to_owned()
@@ -58,31 +78,6 @@ pub(crate) fn lines(
         )?);
     }
     Ok(lines)
-}
-
-/// Adds to the lines of a container what the installer would provide on the node: the limit of open files, and the names of
-/// the neighbours.
-pub(super) fn complete_for_plain_form(
-    topology: &Topology,
-    instance: InstanceId,
-    neighbours: Vec<String>,
-    lines: &mut Vec<Raw>,
-) -> Result<(), Unquotable> {
-    let options = &topology[topology[instance].service].options;
-    let mut replace = |key: &str, line: &str| {
-        lines.retain(|earlier| !earlier.as_str().starts_with(key));
-        Raw::quoted(Format::Compose, &[Piece::Checked(line)]).map(|line| lines.push(line))
-    };
-    if let Some(limit) = options.needed_open_files {
-        replace("ulimits:", &ulimits(&[&options.ulimits[..], &[("nofile".to_owned(), limit)]].concat()))?;
-    }
-    if !neighbours.is_empty() {
-        let written = hosts::extra_hosts(topology, topology[instance].service, topology[instance].node);
-        let entries: Vec<String> =
-            written.into_iter().chain(neighbours).map(|entry| quote::compose(&entry)).try_collect()?;
-        replace("extra_hosts:", &format!("extra_hosts: [{}]", entries.join(", ")))?;
-    }
-    Ok(())
 }
 
 fn ulimits(limits: &[(String, Ulimit)]) -> String {

@@ -10,8 +10,7 @@ use serde::Serialize;
 
 use super::{Dialect, Stack, network};
 use crate::output::tmpfiles::Tmpfiles;
-
-const DOCKER: &str = "/usr/bin/docker";
+use crate::quote::{Unquotable, sh};
 
 /// The additions to a [`Stack`] in its plain form.
 #[derive(Debug, Clone)]
@@ -20,8 +19,8 @@ pub(super) struct PlainForm {
     pub(super) unit: String,
     /// The networks that Compose creates, by their names among external networks.
     pub(super) networks: BTreeMap<String, OwnedNetwork>,
-    /// The commands that create the other networks.
-    network_creations: Vec<Vec<String>>,
+    /// The other networks that a node creates.
+    external_networks: Vec<NeededNetwork>,
 }
 
 /// A network that a compose file defines.
@@ -38,11 +37,47 @@ pub(super) struct OwnedNetwork {
 }
 
 /// A network that a stack needs.
+#[derive(Debug, Clone)]
 struct NeededNetwork {
-    /// Its name, and then the command that creates it.
+    /// Its name as an external network.
+    name: String,
+    /// The command that creates it as such.
     creation: Vec<String>,
     /// `None` if it has options that only that command takes.
     definition: Option<OwnedNetwork>,
+}
+
+/// A command that has to run before `up`, and can be repeated.
+#[derive(Serialize)]
+pub(in crate::output) struct SetupCommand {
+    /// The words for a unit.
+    words: Vec<String>,
+    /// The line that a person types.
+    line: String,
+}
+
+impl SetupCommand {
+    fn of_program(folder: &str, words: &[impl AsRef<str>]) -> Result<Self, Unquotable> {
+        let mut words: Vec<String> = words.iter().map(|word| word.as_ref().to_owned()).collect();
+        let line = for_shell(&words)?;
+        // systemd before 239 needs an absolute path.
+        words[0].insert_str(0, folder);
+        Ok(Self { words, line })
+    }
+
+    fn of_script(line: String) -> Self {
+        Self { words: vec!["/bin/sh".to_owned(), "-c".to_owned(), line.clone()], line }
+    }
+}
+
+fn for_shell(words: &[String]) -> Result<String, Unquotable> {
+    Ok(words.iter().map(|word| sh(word)).collect::<Result<Vec<_>, _>>()?.join(" "))
+}
+
+impl NeededNetwork {
+    fn new(mut name_and_creation: Vec<String>, definition: Option<OwnedNetwork>) -> Self {
+        Self { name: name_and_creation.remove(0), creation: name_and_creation, definition }
+    }
 }
 
 /// Gives all stacks of a node their plain form.
@@ -51,7 +86,7 @@ pub(super) fn convert(topology: &Topology, node: NodeId, stacks: &mut [Stack]) {
         stacks.iter().map(|stack| needed_networks(topology, stack)).collect();
     let mut users: BTreeMap<String, usize> = BTreeMap::new();
     for network in needed.iter().flatten() {
-        *users.entry(network.creation[0].clone()).or_default() += 1;
+        *users.entry(network.name.clone()).or_default() += 1;
     }
     // The older formats cannot describe all settings of a network.
     let can_own = Dialect::of(&topology.pool_of(node).engine) == Dialect::Specification;
@@ -68,12 +103,13 @@ pub(super) fn convert(topology: &Topology, node: NodeId, stacks: &mut [Stack]) {
             project: super::project_name(if is_main { &topology.name } else { &name }),
             unit: if is_job { stack.unit() } else { format!("{name}.service") },
             networks: BTreeMap::new(),
-            network_creations: Vec::new(),
+            external_networks: Vec::new(),
         };
-        for NeededNetwork { creation, definition } in needed {
-            match definition.filter(|_| can_own && stack.startable && users[&creation[0]] == 1) {
-                Some(definition) => _ = form.networks.insert(creation[0].clone(), definition),
-                None => form.network_creations.push(creation),
+        for network in needed {
+            let is_only_user = can_own && stack.startable && users[&network.name] == 1;
+            match network.definition {
+                Some(definition) if is_only_user => _ = form.networks.insert(network.name, definition),
+                _ => form.external_networks.push(network),
             }
         }
         stack.plain = Some(form);
@@ -88,14 +124,11 @@ fn needed_networks(topology: &Topology, stack: &Stack) -> Vec<NeededNetwork> {
             subnet: Some(topology.network.service_network.to_string()),
             ..OwnedNetwork::default()
         };
-        needed.push(NeededNetwork { creation: network::words(topology), definition: Some(definition) });
+        needed.push(NeededNetwork::new(network::words(topology), Some(definition)));
     }
     for bridge in network::bridges(topology, &stack.instances).into_iter().filter(|bridge| bridge.is_created)
     {
-        needed.push(NeededNetwork {
-            creation: network::creation(bridge),
-            definition: definition(topology, bridge),
-        });
+        needed.push(NeededNetwork::new(network::creation(bridge), definition(topology, bridge)));
     }
     needed
 }
@@ -111,7 +144,7 @@ fn definition(topology: &Topology, bridge: &Bridge) -> Option<OwnedNetwork> {
     };
     let of_service = topology.service_named(&bridge.name).and_then(|id| topology.own_network(id));
     let Some(OwnNetwork { subnet, .. }) =
-        of_service.filter(|own| std::ptr::eq(&raw const own.bridge, bridge))
+        of_service.filter(|own| own.bridge.docker_name() == bridge.docker_name())
     else {
         return if bridge.existing || !bridge.create_options.is_empty() { None } else { Some(network) };
     };
@@ -143,27 +176,29 @@ impl Stack {
         }
     }
 
-    /// Returns the commands that have to run before `up`, and can be repeated. With the installer there are none.
+    /// With the installer, there are none.
     pub(in crate::output) fn setup_commands(
         &self,
         topology: &Topology,
         dialect: Dialect,
-    ) -> Vec<Vec<String>> {
-        let Some(form) = &self.plain else { return Vec::new() };
+    ) -> Result<Vec<SetupCommand>, Unquotable> {
+        let Some(form) = &self.plain else { return Ok(Vec::new()) };
         let mut commands = Vec::new();
-        for creation in &form.network_creations {
-            let words = creation[1..].iter().map(|word| crate::quote::sh(word).unwrap_or_default());
-            let create = words.collect::<Vec<_>>().join(" ");
-            let script = format!("docker network inspect {} >/dev/null 2>&1 || {create}", creation[0]);
-            commands.push(["/bin/sh", "-c", &script].map(str::to_owned).into());
+        for NeededNetwork { name, creation, .. } in &form.external_networks {
+            let script =
+                format!("docker network inspect {} >/dev/null 2>&1 || {}", sh(name)?, for_shell(creation)?);
+            commands.push(SetupCommand::of_script(script));
         }
         let name_option: &[&str] = if dialect == Dialect::Specification { &[] } else { &["--name"] };
         for volume in self.named_volumes(topology) {
-            let words = [&[DOCKER, "volume", "create"], name_option, &[volume]].concat();
-            commands.push(words.into_iter().map(str::to_owned).collect());
+            let words = [&["docker", "volume", "create"], name_option, &[volume]].concat();
+            commands.push(SetupCommand::of_program("/usr/bin/", &words)?);
         }
-        commands.extend(self.tmpfiles(topology).map(|entries| entries.command()));
-        commands
+        if let Some(entries) = self.tmpfiles(topology) {
+            commands
+                .push(SetupCommand::of_program("/bin/", &["systemd-tmpfiles", "--create", &entries.path()])?);
+        }
+        Ok(commands)
     }
 
     /// Returns the node's folders in which the containers store data.

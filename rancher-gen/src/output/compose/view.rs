@@ -10,10 +10,11 @@ use rancher_topology::topology::{
 use serde::Serialize;
 
 use super::twin::Twin;
+use super::{Additions, SetupCommand};
 use super::{Dialect, Stack, assets, files, health, network, options, plain, prepare, start, words};
 use crate::output::iptables::hosts;
 use crate::output::{Context, second_ports};
-use crate::quote::{self, Format, Unquotable};
+use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
 
 #[derive(Serialize)]
@@ -52,8 +53,7 @@ pub(super) struct File {
     /// The commands that create those of them that are not `existing`.
     bridge_commands: Vec<String>,
     plain: bool,
-    /// The plain form's commands before `up`, as lines for a shell.
-    setup: Vec<String>,
+    setup: Vec<SetupCommand>,
     /// The networks that Compose creates.
     owned_networks: Vec<plain::OwnedNetwork>,
     /// The names of the others.
@@ -157,16 +157,16 @@ pub(super) fn stack(
     let neighbours = stack.is_plain().then(|| hosts::Neighbours::on(cx, node));
     let mut services = Vec::new();
     for &instance in &stack.instances {
-        let mut view = service(topology, stack, instance, dialect, later.contains(&instance))?;
-        if let Some(neighbours) = &neighbours {
-            let names = neighbours.entries(topology[instance].service);
-            options::complete_for_plain_form(topology, instance, names, &mut view.options)?;
-        }
-        services.push(view);
+        let id = topology[instance].service;
+        let additions = neighbours.as_ref().map_or_default(|neighbours| Additions {
+            open_files: topology[id].options.needed_open_files,
+            neighbours: neighbours.entries(id),
+        });
+        services.push(service(topology, stack, instance, dialect, later.contains(&instance), &additions)?);
     }
     Ok(File {
         plain: stack.is_plain(),
-        setup: stack.setup_commands(topology, dialect).iter().map(|words| for_shell(words)).try_collect()?,
+        setup: stack.setup_commands(topology, dialect)?,
         owned_networks: owned.into_iter().flat_map(|owned| owned.values().cloned()).collect(),
         external_networks,
         topology: topology.name.to_string(),
@@ -198,17 +198,6 @@ pub(super) fn stack(
         network_unit: network::UNIT,
         network_command: network::command(topology),
     })
-}
-
-/// Returns a command of a unit as a person would type it.
-fn for_shell(words: &[String]) -> Result<String, Unquotable> {
-    if let [shell, _, script] = words
-        && shell == "/bin/sh"
-    {
-        return Ok(script.clone());
-    }
-    let line = words.iter().map(|word| quote::sh(word)).collect::<Result<Vec<_>, _>>()?.join(" ");
-    Ok(line.trim_prefix("/usr").trim_prefix("/bin/").to_owned())
 }
 
 /// Returns the file of a stand-in. It has no name or label by which a client could find it before it is healthy.
@@ -278,6 +267,7 @@ fn service(
     instance: InstanceId,
     dialect: Dialect,
     waits: bool,
+    additions: &Additions,
 ) -> Result<Service, Unquotable> {
     let rancher_topology::topology::Instance { service: id, node, .. } = topology[instance];
     let service = &topology[id];
@@ -336,7 +326,7 @@ fn service(
             .map(|(key, value)| label(topology, instance, key, value))
             .collect::<Result<_, _>>()?,
         logging: Logging::of(&service.logging)?,
-        options: options::lines(topology, instance, dialect)?,
+        options: options::lines(topology, instance, dialect, additions)?,
         privileged: service.privileged,
         stdin: service.stdin,
         restart: restart(

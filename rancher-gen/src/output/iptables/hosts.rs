@@ -33,7 +33,7 @@ fn file_name(topology: &Topology, service: ServiceId, node: NodeId) -> String {
 }
 
 /// Returns the entries as `NAME:ADDRESS`. The mount hides the file in which Docker has put them.
-pub(in crate::output) fn extra_hosts(topology: &Topology, service: ServiceId, node: NodeId) -> Vec<String> {
+fn extra_hosts(topology: &Topology, service: ServiceId, node: NodeId) -> Vec<String> {
     option_words(topology, service, node, "extra-hosts")
 }
 

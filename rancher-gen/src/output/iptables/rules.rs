@@ -43,13 +43,16 @@ pub(super) fn table(chains: &[Chain], form: Form) -> Result<Table<'_>, RenderErr
     let mut printed = Vec::new();
     for chain in chains {
         let mut lines = String::new();
-        for rule in &chain.rules {
+        let is_for_undeclared = chain.name == Chain::UNDECLARED;
+        // The installer allows the resolvers that the node really has, in place of the expected ones.
+        let has_own_exceptions = is_for_undeclared && form == Form::Partial;
+        for rule in chain.rules.iter().filter(|rule| !has_own_exceptions || rule.action != Action::Return) {
             print_rule(&mut lines, &chain.name, rule, form)?;
         }
         printed.push(PrintedChain {
             name: Raw::quoted(Format::Iptables, &[Piece::Checked(&chain.name)])?,
             comment: chain.comment.as_deref(),
-            is_for_undeclared: chain.name == Chain::UNDECLARED,
+            is_for_undeclared,
             rules: Raw::quoted(Format::Iptables, &[Piece::Checked(&lines)])?,
         });
     }

@@ -12,7 +12,7 @@ use rancher_topology::topology::{
 };
 use serde::Serialize;
 
-use crate::output::compose::{Dialect, Logging, file_volumes, option_lines};
+use crate::output::compose::{Additions, Dialect, Logging, file_volumes, option_lines};
 use crate::output::{Context, RenderError, Rendering};
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
@@ -255,7 +255,7 @@ fn container(topology: &Topology, id: ServiceId, out: &mut Rendering) -> Result<
         labels: Raw::labels(labels)?,
         logging: Logging::of(&service.logging)?,
         options: first
-            .map(|first| option_lines(topology, first, Dialect::Format2_0))
+            .map(|first| option_lines(topology, first, Dialect::Format2_0, &Additions::default()))
             .transpose()?
             .unwrap_or_default(),
         privileged: service.privileged,

@@ -5,9 +5,10 @@ use rancher_topology::topology::{InstanceId, Job, NodeId, Topology};
 use serde::Serialize;
 
 use super::{directives, process};
-use crate::output::compose::{self, Dialect, Stack};
+use crate::output::compose::{self, Dialect, SetupCommand, Stack};
 use crate::output::held::can_be_held;
 use crate::output::{Context, RenderError, Rendering, guard, jobs};
+use crate::quote::Unquotable;
 use crate::template::Raw;
 use crate::tree::Mode;
 
@@ -32,8 +33,7 @@ struct Unit<'t> {
 
 #[derive(Serialize)]
 struct Container {
-    /// The plain form's commands before Compose.
-    setup: Vec<Vec<String>>,
+    setup: Vec<SetupCommand>,
     name: String,
     program: Raw,
     project: String,
@@ -93,7 +93,7 @@ pub(super) fn render(
             secrets: stack.is_some_and(|stack| stack.takes_secrets(topology))
                 || process.as_ref().is_some_and(|own| own.secrets),
             has_data: guarded.iter().any(|data| data.instance == instance),
-            container: stack.map(|stack| container(topology, stack, instance, version)),
+            container: stack.map(|stack| container(topology, stack, instance, version)).transpose()?,
             as_root: process.is_some() && service.user.is_some() && version >= 231,
             process,
             since_230: version >= 230,
@@ -116,11 +116,16 @@ pub(super) fn render(
     Ok(())
 }
 
-fn container(topology: &Topology, stack: &Stack, instance: InstanceId, version: u16) -> Container {
+fn container(
+    topology: &Topology,
+    stack: &Stack,
+    instance: InstanceId,
+    version: u16,
+) -> Result<Container, Unquotable> {
     let service = &topology[topology[instance].service];
     let dialect = Dialect::of(&topology.pool_of(topology[instance].node).engine);
-    Container {
-        setup: stack.setup_commands(topology, dialect),
+    Ok(Container {
+        setup: stack.setup_commands(topology, dialect)?,
         name: format!("{}{}", Job::CONTAINER_PREFIX, service.name),
         program: Raw::word(dialect.program()),
         project: stack.project(),
@@ -141,5 +146,5 @@ fn container(topology: &Topology, stack: &Stack, instance: InstanceId, version: 
         grace: compose::grace_seconds(service),
         stop_timeout: stack.stop_timeout(topology),
         sandbox: directives::sandbox(version, directives::Needs::Engine),
-    }
+    })
 }

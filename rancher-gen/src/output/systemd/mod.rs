@@ -24,7 +24,7 @@ pub(super) use sandbox::sandbox;
 use rancher_topology::topology::{NodeId, StartedBy, Topology};
 use serde::Serialize;
 
-use super::compose::{self, Dialect, Stack};
+use super::compose::{self, Dialect, SetupCommand, Stack};
 use super::{Context, Output, RenderError, Rendering};
 use crate::quote::{Format, Unquotable, systemd_path};
 use crate::template::{Piece, Raw};
@@ -90,8 +90,7 @@ struct Unit {
 #[derive(Serialize)]
 struct PlainUnit {
     topology: String,
-    /// The commands that run before Compose.
-    setup: Vec<Vec<String>>,
+    setup: Vec<SetupCommand>,
     /// The folders whose disks have to be mounted first.
     mounts: Vec<Raw>,
     /// `true` if systemd can repeat a failed start of the type `oneshot`. Source: systemd's NEWS, 244.
@@ -314,7 +313,7 @@ fn plain_unit(topology: &Topology, node: NodeId, stack: &Stack) -> Result<Option
     let path = |folder: &str| Raw::quoted(Format::Systemd, &[Piece::Checked(&systemd_path(folder))]);
     Ok(Some(PlainUnit {
         topology: topology.name.to_string(),
-        setup: stack.setup_commands(topology, Dialect::of(&pool.engine)),
+        setup: stack.setup_commands(topology, Dialect::of(&pool.engine))?,
         mounts: stack.data_folders(topology).into_iter().map(path).collect::<Result<_, _>>()?,
         can_retry: pool.systemd >= 244,
     }))

@@ -40,8 +40,8 @@ pub(super) struct Unit<'t> {
 #[derive(Serialize)]
 struct PlainProcess {
     packages: String,
-    /// The command that creates its folders.
-    tmpfiles: Option<Vec<String>>,
+    /// The path of the entries for its folders and files.
+    tmpfiles: Option<String>,
     /// The variables whose values have a secret, each with its template.
     secret_variables: Vec<String>,
     /// The files in which the operator has to replace references to secrets.
@@ -167,7 +167,7 @@ fn plain_process(
     }
     Ok(PlainProcess {
         packages: process.packages.join(" "),
-        tmpfiles: tmpfiles.map(|entries| entries.command()),
+        tmpfiles: tmpfiles.map(|entries| entries.path()),
         secret_variables: Vec::from_iter(secret_variables),
         templates: service
             .files

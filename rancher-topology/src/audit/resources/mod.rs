@@ -92,13 +92,16 @@ pub fn resources(topology: &Topology, policy: &SecurityPolicy, live: &[LiveResou
     // The network and its subnets come first. If they exist, their names and tags belong to their owner.
     let ids = std::iter::once(&topology.network.id).chain(topology.subnets.iter().map(|subnet| &subnet.id));
     for (pair, id) in pairs.iter_mut().zip(ids) {
-        // The subnet of a variable is found by its range.
+        // The subnet of a variable is found by its range, and the network by its first subnet.
         if let Some(id) = id.as_ref().filter(|id| id.variable().is_none()).map(ToString::to_string) {
             *pair = live.iter().position(|one| one.id == id);
         }
     }
     if topology.network.id.as_ref().is_some_and(|id| id.variable().is_some()) {
-        pairs[0] = live.iter().position(|one| one.place.ends_with("data.aws_vpc._existing"));
+        let subnet = pairs.get(1).copied().flatten().map(|position| &live[position]);
+        let network = subnet.and_then(|subnet| subnet.facts.get(&Fact::Network));
+        pairs[0] =
+            live.iter().position(|one| network == Some(&Value::All([Item::Resource(one.id.clone())].into())));
     }
     let mut names: BTreeMap<&str, &str> =
         live.iter().map(|one| (one.id.as_str(), one.name.as_str())).collect();
