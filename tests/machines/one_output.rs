@@ -153,7 +153,7 @@ fn the_plain_files_run_the_services_behind_both_firewalls_also_after_a_reboot() 
             echo BACKUP_PASSWORD=long-enough-for-a-test | install -D -m 600 /dev/stdin /var/lib/rancher-gen/jobs/$job/secrets.env
             systemctl start rancher-gen-job@$job || { journalctl -u rancher-gen-job@$job >&2; exit 1; }
         done
-        RESTIC_PASSWORD=long-enough-for-a-test restic -q -r /var/backups/shop/* restore latest --target /tmp/restored >&2
+        RESTIC_PASSWORD=long-enough-for-a-test restic -q -r $(dirname $(find /var/backups/shop -name config)) restore latest --target /tmp/restored >&2
         find /tmp/restored -name page -exec cat {} +";
     assert_eq!(cluster.run(NODE, backup), "kept");
     assert_works(&cluster);
