@@ -193,6 +193,6 @@ fn a_node_behind_a_nat_reaches_its_own_proxy_at_the_public_address() {
     let rules = Project::new(&shop("enforce")).render().of_node("shop-1/iptables/chains.v4");
     assert_says(
         &rules,
-        "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"web to sites\" -j RETURN",
+        "-d 203.0.113.17/32 -p tcp --dport 443 -m comment --comment \"worker to sites\" -j RETURN",
     );
 }

@@ -124,7 +124,7 @@ fn only_the_plain_rules_expect_the_resolver_of_a_vpc() {
     for (text, is_needed) in [(aws.to_owned(), true), (aws.edited("26.1", "28.0"), false)] {
         let tree = rendered_part(&text, &Selection::only(["iptables", "install"])).tree;
         let has_rule = |name: &str| {
-            file(&tree, &format!("nodes/app-1/iptables/{name}")).contains("-d 10.0.0.2/32 -p udp --dport 53")
+            file(&tree, &format!("nodes/app/iptables/{name}")).contains("-d 10.0.0.2/32 -p udp --dport 53")
         };
         assert_eq!([has_rule("complete/rules.v4"), has_rule("chains.v4")], [is_needed, false]);
     }

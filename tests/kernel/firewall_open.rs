@@ -96,7 +96,7 @@ impl Node {
 
     fn firewall(&self, topology: &str, word: &str) {
         let out = self.folder.path().join("out");
-        crate::support::machine::rendered(topology, &["iptables"], Some("node"), &out);
+        crate::support::machine::rendered(topology, &["iptables", "install"], Some("node"), &out);
         run(self.command("bash").arg(out.join("nodes/node/iptables/firewall.sh")).arg(word));
     }
 

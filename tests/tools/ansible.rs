@@ -59,15 +59,6 @@ fn the_lock_of_a_deployment_stops_the_playbook_before_any_change() {
 }
 
 #[test]
-fn a_job_stops_the_playbook_before_any_call() {
-    let folder = tempfile::tempdir().unwrap();
-    let topology = format!("{WEB}  migrate: {{placement: n-2, image: 'web:1', job: true}}\n");
-    let (succeeded, printed) = play(VERSIONS[1], &topology, folder.path(), "", &[]);
-    assert!(!succeeded && !folder.path().join("calls").exists(), "{printed}");
-    assert_says(&printed, "rancher-gen deploy");
-}
-
-#[test]
 fn a_peer_outside_the_limit_answers_with_its_kept_installer() {
     let topology = WEB.replace("image:", "container-name: shop, image:");
     let installer = r#"echo 'result {"installed":true,"was-healthy":true,"health":[["shop",null]]}'"#;

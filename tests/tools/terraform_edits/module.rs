@@ -95,6 +95,7 @@ fn tflint_finds_nothing_with_its_recommended_preset() {
         &as_module(),
         &project.with_renames(SHOP, &edited(SHOP, &RENAMES)),
     ] {
+        let project = Project::new();
         project.render(text, &[]);
         run(Command::new(&tflint).arg("--config").arg(&settings).current_dir(project.terraform()));
     }

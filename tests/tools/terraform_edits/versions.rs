@@ -12,7 +12,7 @@ use super::project::{CERTIFICATE, RENAMES};
 use crate::support::cli::rancher_gen;
 use crate::support::examples::{rendered, top, web_aws};
 use crate::support::fixtures::aws_load_balancers::SITE;
-use crate::support::fixtures::inventory::INVENTORY;
+use crate::support::fixtures::inventory::{INVENTORY, NO_KEY, NO_LOGS};
 use crate::support::fixtures::terraform_edits::{PROVIDER, Project, SHOP, edited};
 use crate::support::terraform::Folder;
 use crate::support::terraform_state::files;
@@ -128,7 +128,8 @@ fn provider_plans(version: &str, constraint: &str, topologies: &[String]) {
 #[test]
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_oldest_provider_plans_the_output() {
-    provider_plans("6.0.0", "~> 6.0", &topologies());
+    let [renamed, private, web, inventory] = topologies();
+    provider_plans("6.0.0", "~> 6.0", &[renamed, private, web, edited(&inventory, &[NO_KEY, NO_LOGS])]);
 }
 
 /// conda-forge does not have version 6.29.
@@ -136,6 +137,7 @@ fn the_oldest_provider_plans_the_output() {
 #[cfg_attr(not(feature = "conda-tests"), ignore = "needs tools from conda-forge")]
 fn the_oldest_and_the_newest_provider_plan_a_network_load_balancer() {
     for version in ["6.30.0", PROVIDER] {
-        provider_plans(version, "~> 6.29", &[SITE.to_owned(), INVENTORY.to_owned()]);
+        provider_plans(version, "~> 6.29", &[SITE.to_owned(), edited(INVENTORY, &[NO_KEY, NO_LOGS])]);
     }
+    provider_plans(PROVIDER, "~> 6.40", &[INVENTORY.to_owned()]);
 }
