@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use petgraph::graph::DiGraph;
 
 use super::binding::{PortOwner, declared_of_nodes, services_at};
-use super::{Flow, FlowEndpoint, FlowGraph, Reason, Route, neighbours};
+use super::{Flow, FlowEndpoint, FlowGraph, FlowId, Reason, Route, neighbours};
 use crate::diagnostic::Span;
 use crate::document::{Scheme, Scope};
 use crate::scalar::{PortNumber, PortRange, Ports, Protocol, Publish};
@@ -18,7 +18,8 @@ impl FlowGraph {
     /// The graph of a topology.
     #[must_use]
     pub fn of(topology: &Topology) -> Self {
-        let mut graph = Self { graph: DiGraph::new(), vertices: BTreeMap::new() };
+        let mut graph =
+            Self { graph: DiGraph::new(), vertices: BTreeMap::new(), to_targets: BTreeMap::new() };
         for id in topology.load_balancer_ids() {
             graph.entrances(topology, id);
         }
@@ -150,6 +151,7 @@ impl FlowGraph {
         (reason, span): (Reason, Span),
     ) {
         let servers = servers_at(topology, targets, socket);
+        let first = self.graph.edge_count();
         let edge = |server, ports, route| Flow {
             client: FlowEndpoint::LoadBalancer(id),
             server,
@@ -178,6 +180,8 @@ impl FlowGraph {
                 self.add(edge(FlowEndpoint::Pool(pool), socket, route));
             }
         }
+        let added = (first..self.graph.edge_count()).map(FlowId);
+        self.to_targets.entry((id, socket.range.first())).or_default().extend(added);
     }
 
     fn connection(&mut self, topology: &Topology, client: FlowEndpoint, traffic: &Traffic) {

@@ -165,6 +165,8 @@ pub struct Wire {
 pub struct FlowGraph {
     graph: DiGraph<FlowEndpoint, Flow>,
     vertices: BTreeMap<FlowEndpoint, NodeIndex>,
+    /// The flows of listeners and health checks, by the port of the targets. A proxy can have thousands of them.
+    to_targets: BTreeMap<(LoadBalancerId, u16), Vec<FlowId>>,
 }
 
 impl Index<FlowId> for FlowGraph {
@@ -197,6 +199,11 @@ impl FlowGraph {
             self.vertices.get(&endpoint).into_iter().flat_map(|v| self.graph.edges(*v)).collect();
         flows.sort_by_key(petgraph::visit::EdgeRef::id);
         flows.into_iter().map(|edge| edge.weight())
+    }
+
+    /// The flows of a load balancer's listeners and health checks to one port of its targets.
+    pub(crate) fn to_targets(&self, balancer: LoadBalancerId, port: u16) -> impl Iterator<Item = &Flow> {
+        self.to_targets.get(&(balancer, port)).into_iter().flatten().map(|id| &self[*id])
     }
 
     /// The flows that an endpoint accepts.

@@ -129,12 +129,12 @@ impl Probes {
         let inbound = topology.pool_ids().map(|pool| {
             let groups = policy.groups_of(Member::Pool(pool)).iter().filter(|_| !is_enforced);
             let rules = groups.flat_map(|group| &policy[*group].inbound);
-            rules.fold(Services::default(), |all, rule| all.union(&rule.traffic.into()))
+            Services::union_of(rules.map(|rule| rule.traffic))
         });
         let by_address = topology.pool_ids().map(|pool| {
             let rules = policy.groups_of(Member::Pool(pool)).iter().flat_map(|group| &policy[*group].inbound);
             let rules = rules.filter(|rule| matches!(rule.peer, crate::policy::RulePeer::Network(_)));
-            rules.fold(Services::default(), |all, rule| all.union(&rule.traffic.into()))
+            Services::union_of(rules.map(|rule| rule.traffic))
         });
         Self {
             by_address: by_address.collect(),

@@ -9,11 +9,12 @@ use crate::topology::{LoadBalancer, ServiceId, TargetGroup, Topology};
 
 /// Returns the services that get the connections of a target group, each with its own port.
 pub(crate) fn behind(topology: &Topology, group: &TargetGroup) -> BTreeSet<(ServiceId, u16)> {
-    let instances = group.targets.iter().flat_map(|node| topology.instances_on(*node));
-    let services: BTreeSet<ServiceId> = instances.map(|one| topology[*one].service).collect();
+    let port = group.forward.port;
     let is_tcp = group.forward.protocol.transports().contains(&Protocol::Tcp);
-    let served = |id: ServiceId| Some((id, inner_port(&topology[id], group.forward.port)?));
-    services.into_iter().filter(|_| is_tcp).filter_map(served).collect()
+    let is_on_target = |id: &ServiceId| topology[*id].placement.iter().any(|node| group.has(*node));
+    let served = |id: ServiceId| Some((id, inner_port(&topology[id], port)?));
+    let candidates = topology.candidates_at(port, port).into_iter();
+    candidates.filter(|id| is_tcp && is_on_target(id)).filter_map(served).collect()
 }
 
 /// Returns the services behind a load balancer whose sessions stay idle for long, each with that time.

@@ -222,7 +222,9 @@ impl Reach<'_> {
             && refused.iter().any(|refusal| refusal.cause == Cause::NoRoute)
         {
             refused.retain(|refusal| refusal.cause == Cause::NoRoute);
-        } else if let Some(exposed) = self.exposed_server(client, server, ports, path.question) {
+        } else if !refused.is_empty()
+            && let Some(exposed) = self.exposed_server(client, server, ports, path.question)
+        {
             for refusal in &mut refused {
                 refusal.change = None;
                 refusal.note = Some(format!(

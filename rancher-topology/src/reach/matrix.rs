@@ -144,7 +144,7 @@ impl Class {
     #[must_use]
     pub fn listens(&self, services: &Services) -> Option<Vec<Owner>> {
         let own = self.listening.as_ref()?.iter();
-        let own = own.filter(|own| !services.intersection(&own.ports.into()).is_empty());
+        let own = own.filter(|own| services.meets(&own.ports.into()));
         let mut owners: Vec<Owner> = own.map(|own| own.by).collect();
         owners.sort_unstable();
         owners.dedup();
@@ -159,7 +159,7 @@ impl Class {
         };
         let ports = services.intersection(&Services::every_port());
         let all: Vec<Services> = listening.iter().map(|own| own.ports.into()).collect();
-        let listened = all.iter().fold(Services::default(), |all, own| all.union(own));
+        let listened = Services::union_of(listening.iter().map(|own| own.ports));
         let mut by: BTreeMap<Vec<Owner>, Services> = BTreeMap::new();
         for piece in Services::cut_at_bounds_of(all.iter().chain([&ports])) {
             if piece.is_subset(&ports) && piece.is_subset(&listened) {

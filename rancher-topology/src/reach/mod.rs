@@ -315,7 +315,7 @@ impl<'t> Reach<'t> {
         sockets: &[Ports],
         asked: Option<Ports>,
     ) -> Vec<Ports> {
-        let listened = sockets.iter().fold(Services::default(), |all, own| all.union(&(*own).into()));
+        let listened = Services::union_of(sockets.iter().copied());
         let wanted = asked.map_or_else(|| listened.clone(), Services::from);
         let inside = ports_of(&wanted.intersection(&listened));
         let outside = ports_of(&wanted.difference(&listened));

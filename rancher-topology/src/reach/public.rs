@@ -79,7 +79,7 @@ impl Reach<'_> {
             let groups = self.proxy(client)?.target_groups();
             groups.flat_map(|own| own.forward.sockets().chain(Ports::tcp(own.health_check.port))).collect()
         };
-        Some(ports.into_iter().fold(Services::default(), |all, own| all.union(&own.into())))
+        Some(Services::union_of(ports))
     }
 
     fn proxy(&self, endpoint: &ReachEndpoint) -> Option<&LoadBalancer> {

@@ -41,7 +41,7 @@ pub(super) fn only_in(one: &Context<'_>, other: &Context<'_>, but: &[Blocked]) -
         let parts = || only.iter().map(|(part, _)| part);
         Some(RulePackets {
             rule: words(one, rule)?,
-            services: parts().fold(Services::default(), |all, part| all.union(&part.services)),
+            services: Services::union_of(parts().map(|part| part.services.clone())),
             peers: Endpoints::union_of(parts().map(|part| part.side(side).clone())),
             from: from.clone(),
             to: to.clone(),

@@ -196,18 +196,13 @@ pub(super) fn balancers<'a>(cx: &Context<'a>) -> impl Iterator<Item = Balancer<'
 impl Balancer<'_> {
     /// The flows to a port of the targets.
     fn towards<'c>(&self, cx: &'c Context<'_>, port: u16, reason: Reason) -> impl Iterator<Item = &'c Flow> {
-        cx.flows.from(FlowEndpoint::LoadBalancer(self.id)).filter(move |flow| {
-            let there = match &flow.route {
-                Route::Published(range) => range.contains(port),
-                _ => flow.ports.range.contains(port),
-            };
+        cx.flows.to_targets(self.id, port).filter(move |flow| {
             let nodes = match flow.server {
                 FlowEndpoint::Service(id) => &cx.topology[id].placement[..],
                 FlowEndpoint::Pool(id) => &cx.topology[id].nodes[..],
                 _ => &[],
             };
             flow.reason == reason
-                && there
                 && (reason == Reason::HealthCheck || flow.ports.protocol == self.protocol)
                 && nodes.iter().any(|node| self.is.targets.binary_search(node).is_ok())
         })

@@ -56,7 +56,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let smallest = super::remedy::groups(cx, &blocked);
         let group =
             smallest.first().and_then(|group| cx.document.security_groups.get_index(group.position()));
-        let services = blocked.iter().fold(Services::default(), |all, one| all.union(&one.services));
+        let services = Services::union_of(blocked.iter().map(|one| one.services.clone()));
         let groups: Vec<String> =
             groups.iter().map(|group| format!("`{}`", cx.policy[*group].name)).collect();
         let rules: Vec<String> =

@@ -74,7 +74,7 @@ pub(super) fn report(cx: &Context<'_>, findings: &mut Findings, lint: &'static L
             findings.push(finding.also_up_to(labels, rules));
             continue;
         }
-        let services = blocked.iter().fold(Services::default(), |all, one| all.union(&one.services));
+        let services = Services::union_of(blocked.iter().map(|one| one.services.clone()));
         let names: Vec<String> =
             first.groups.iter().map(|group| format!("`{}`", cx.policy[*group].name)).collect();
         let (preposition, peers) = match first.direction {

@@ -113,7 +113,7 @@ fn answers(space: &Space<'_>, member: Member, traffic: Traffic) -> bool {
 fn excess(space: &Space<'_>, rule: &StatedRule, users: &[&Need]) -> Excess {
     let direction = rule.direction;
     let admitted = rule.packets.endpoints(direction.peer_side());
-    let used = users.iter().fold(Services::default(), |all, need| all.union(&need.services));
+    let used = Services::union_of(users.iter().map(|need| need.services.clone()));
     let generous = |need: &&Need| generous(space, need, direction);
     let peers = admitted.difference(&all_of(users.iter().map(generous)));
     let topology = space.topology;

@@ -240,7 +240,7 @@ impl<'t> Gates<'t> {
                 partly.push(own);
             }
         }
-        let possible = partly.iter().fold(Services::default(), |all, own| all.union(&own.services));
+        let possible = Services::union_of(partly.iter().map(|own| own.services.clone()));
         // Several rules that each match a part of the peer can cover it together.
         let pieces = Services::cut_at_bounds_of(partly.iter().map(|own| &own.services));
         let together = pieces.into_iter().filter(|piece| {
@@ -304,9 +304,8 @@ impl<'t> Gates<'t> {
         let wherever = self.space.wherever(peer);
         let policy = self.space.policy;
         let rules = policy.groups_of(member).iter().flat_map(|group| direction.rules(&policy[*group]));
-        rules
-            .filter(|rule| !self.space.peer(direction, rule.peer).intersection(&wherever).is_empty())
-            .fold(Services::default(), |all, rule| all.union(&rule.traffic.into()))
+        let rules = rules.filter(|rule| self.space.peer(direction, rule.peer).meets(&wherever));
+        Services::union_of(rules.map(|rule| rule.traffic))
     }
 
     /// Returns the distinct port ranges of all rules.

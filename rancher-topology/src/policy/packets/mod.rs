@@ -117,7 +117,7 @@ impl PacketSet {
     /// Returns all services in the set.
     #[must_use]
     pub fn services(&self) -> Services {
-        self.boxes.iter().fold(Services::default(), |all, one| all.union(&one.services))
+        Services::union_of(self.boxes.iter().map(|one| one.services.clone()))
     }
 
     /// Replaces one side of every packet with all of `endpoints`.

@@ -58,6 +58,15 @@ impl Services {
         Self(self.0.union(&other.0))
     }
 
+    /// Returns the union of many sets, which a fold of [`Self::union`] would sort once for each of them.
+    pub(crate) fn union_of(many: impl IntoIterator<Item = impl Into<Self>>) -> Self {
+        let mut intervals = Vec::new();
+        for one in many {
+            intervals.extend(one.into().0.iter());
+        }
+        Self(Intervals::of(intervals))
+    }
+
     /// Returns the services in both sets.
     #[must_use]
     pub fn intersection(&self, other: &Self) -> Self {
