@@ -53,7 +53,7 @@ pub(crate) fn changed_files_of(
             let earlier = earlier_file(path.as_str()).map_or("", |text| &**text);
             all.entry(*node).or_default().jobs = jobs::due(earlier, &file.contents);
         }
-        if !is_same && name == "certificates.list" {
+        if !is_same && name == "installer/certificates.list" {
             let earlier = earlier_file(path.as_str()).map_or("", |text| &**text);
             all.entry(*node).or_default().certificates = changed_certificates(earlier, &file.contents);
         }

@@ -37,7 +37,7 @@ create_scratch_folders() {
         [[ $folder == /* ]] || docker volume create --name "$folder$SUFFIX" >/dev/null || return
         path=$(scratch_of "$folder") && mkdir -p "$path" && ln -s "$path" "$WORK/scratch/data/$at" || return
         if [[ $folder != /* ]]; then continue; fi
-        owner=$(folder=$folder awk -F'\t' '$2 == ENVIRON["folder"] { print $1; exit }' "$HERE/folders" 2>/dev/null)
+        owner=$(folder=$folder awk -F'\t' '$2 == ENVIRON["folder"] { print $1; exit }' "$HERE/installer/folders" 2>/dev/null)
         if [ -d "$folder" ]; then chown --reference="$folder/" "$path" && chmod --reference="$folder/" "$path" || return; fi
         [ -z "$owner" ] || chown "$owner" "$path" || return
     done
@@ -98,7 +98,7 @@ copy_configuration() {
     # Only installed files have their owners already.
     while IFS=$'\t' read -r mode owner path; do
         chown "$owner" "$target/$path" && chmod "$mode" "$target/$path" || return
-    done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/files.list")
+    done < <(grep -sF $'\t'"files/$CONTAINER/" "$HERE/installer/files.list")
     [ -z "$IS_KEPT" ] || edit_container_files "s|rancher-gen-scratch|$TWIN|g; s|/var/lib/rancher-gen/backups/$SERVICE/scratch|$WORK/scratch|g"
 }
 

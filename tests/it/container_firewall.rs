@@ -143,7 +143,7 @@ fn a_site_starts_once_unless_a_service_calls_its_name() {
     assert_says(&way_of_web(&called), "clients-by-name");
     // The regular container has the fixed address.
     let project = Project::new(&called).render();
-    assert!(!project.of_node("shop-1/stand-ins/web/compose.yaml").contains("ipv4_address"));
+    assert!(!project.of_node("shop-1/installer/stand-ins/web/compose.yaml").contains("ipv4_address"));
     assert_eq!(project.of_node("shop-1/compose.yaml").matches("ipv4_address").count(), 3);
 }
 

@@ -40,7 +40,7 @@ fn source_paths_are_relative_to_the_topology_file() {
     let read = |path: &str| fs::read_to_string(folder.path().join("r/nodes").join(path)).unwrap();
     assert_eq!(read("n-2/files/web/etc/nginx/nginx.conf"), "listen 80;\r\n");
     assert_eq!(
-        read("n-1/files.list"),
+        read("n-1/installer/files.list"),
         "0644\t0:0\tfiles/web/etc/nginx/nginx.conf\n0755\t0:0\tfiles/db/a.sh\n"
     );
 
@@ -84,7 +84,10 @@ fn logs_have_a_limit_and_mounted_files_are_listed_for_the_installer() {
         \"max-file\": \"3\"
 ";
     assert!(without_key.contains(limited), "{without_key}");
-    assert_eq!(fs::read_to_string(folder.path().join("r/nodes/n-2/mounted")).unwrap(), "/srv/a.conf\tweb\n");
+    assert_eq!(
+        fs::read_to_string(folder.path().join("r/nodes/n-2/installer/mounted")).unwrap(),
+        "/srv/a.conf\tweb\n"
+    );
 
     let (stderr, engine_decides) = render("logging: {}\n");
     assert!(!engine_decides.contains("logging"), "{engine_decides}");

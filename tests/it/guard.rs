@@ -19,7 +19,7 @@ services:
 fn each_user_of_data_waits_for_it() {
     let tree = without_docs(SITE).tree;
     let mut lines: Vec<String> =
-        file(&tree, "nodes/a/guarded.list").lines().map(|line| line.replace('\t', " ")).collect();
+        file(&tree, "nodes/a/installer/guarded.list").lines().map(|line| line.replace('\t', " ")).collect();
     lines.sort();
     assert_eq!(
         lines,

@@ -90,7 +90,7 @@ fn the_node_sends_the_headers_that_the_check_in_a_container_lacks() {
         rendered(&balanced(queue, "listen: 443/https, certificate-secret: PEM, forward: 15672/http")).tree;
     let compose = file(&tree, "nodes/box/compose.yaml");
     assert!(compose.contains("healthcheck") && !compose.contains("Forwarded"), "{compose}");
-    assert!(file(&tree, "nodes/box/health.sh").contains("AS_HTTPS=yes ask \"$1\" 5 15672"));
+    assert!(file(&tree, "nodes/box/installer/health.sh").contains("AS_HTTPS=yes ask \"$1\" 5 15672"));
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn a_process_gets_its_data_folder_unless_a_package_brings_it() {
         ("run: agent", "0:0\t/srv/s\ts\n"),
         ("unit: agent", ""),
     ] {
-        assert_eq!(rendered(&format!("s: {{{keys}, data: /srv/s}}"), "folders"), folders, "{keys}");
+        assert_eq!(rendered(&format!("s: {{{keys}, data: /srv/s}}"), "installer/folders"), folders, "{keys}");
     }
 }
 

@@ -59,11 +59,12 @@ fn a_host_process_has_limits() {
 fn only_writable_folders_get_an_owner() {
     let volumes = "volumes: ['/srv/a:/a', '/srv/b:/b:ro', 'cc:/c', '/srv:/d', '/run/x.sock:/e', '/etc/f.conf:/f.conf', \
                    '/var/log:/g', '/root/.ssh:/i', '/var/log/app:/h']";
-    let folders = |keys: &str| lines(&app("29", &format!("image: 'a:1', {volumes}, {keys}")), "folders");
+    let folders =
+        |keys: &str| lines(&app("29", &format!("image: 'a:1', {volumes}, {keys}")), "installer/folders");
     assert_eq!(folders("user: '5:6'"), ["5:6\t/srv/a\tapp", "5:6\t/var/log/app\tapp"]);
     assert_eq!(folders("user: '5:6', volume-owner: 7")[0], "7:0\t/srv/a\tapp");
     let nested = app("29", "image: 'a:1', user: '5', volumes: ['/srv/a/logs:/b', '/srv/a:/a']");
-    assert_eq!(lines(&nested, "folders"), ["5:0\t/srv/a\tapp", "5:0\t/srv/a/logs\tapp"]);
+    assert_eq!(lines(&nested, "installer/folders"), ["5:0\t/srv/a\tapp", "5:0\t/srv/a/logs\tapp"]);
     for keys in ["user: nginx", "user: root", "stdin: false"] {
         assert_eq!(folders(keys), [""; 0], "{keys}");
     }

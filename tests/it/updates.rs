@@ -150,5 +150,7 @@ fn the_file_sets_the_time_in_which_the_old_instance_finishes() {
     let topology =
         rancher_topology::load(&(file(SITE, "") + "load-balancers: {sites: {drain-timeout: 7s}}")).unwrap();
     let tree = render(&topology, &Templates::embedded(), &Selection::default()).unwrap().tree;
-    assert!(tree.get("nodes/box/stand-ins/web/settings").unwrap().contents.starts_with("drain 7\n"));
+    assert!(
+        tree.get("nodes/box/installer/stand-ins/web/settings").unwrap().contents.starts_with("drain 7\n")
+    );
 }

@@ -67,7 +67,7 @@ fn a_stated_owner_of_a_volume_comes_before_users_and_readers() {
   import: {image: 'web:1.0.0', placement: one, volume-owner: 7, volumes: 'media:/out:z'}
 ";
     assert_eq!(
-        file(&without_docs(&text).tree, "nodes/one/volumes.list"),
+        file(&without_docs(&text).tree, "nodes/one/installer/volumes.list"),
         "media\timport\towner=7:0\tmedia:/out:z\nmedia\tworker\tuser=app\tmedia:/in\nmedia\tweb\tnone\tmedia:/media:ro\n"
     );
 }

@@ -201,7 +201,7 @@ fn unconfirmed_rules_are_rolled_back() {
 #[test]
 fn a_rollback_is_announced_at_login_and_on_terminals() {
     let lab = Lab::new(BackEnd::Nft);
-    let script = fs::read_to_string(lab.rendered("../profile.d/rancher-gen.sh")).unwrap();
+    let script = fs::read_to_string(lab.rendered("../installer/profile.d/rancher-gen.sh")).unwrap();
     let script = script.replace("/var/lib/rancher-gen/firewall", lab.state().to_str().unwrap());
     let login = |option: &str| run(program("bash").args(["--norc", option, &script]));
     assert_eq!(login("-ic"), "");

@@ -101,7 +101,7 @@ impl Node {
 
     /// Runs `health.sh`. `variables` configure the `docker` stub.
     fn run(&self, arguments: &[&str], variables: &[(&str, &str)]) -> Output {
-        Command::new(self.0.path().join("nodes/box/health.sh"))
+        Command::new(self.0.path().join("nodes/box/installer/health.sh"))
             .args(arguments)
             .env("PATH", format!("{}:/usr/bin:/bin", self.0.path().display()))
             .env("RANCHER_GEN_STATE", self.0.path().join("state"))
@@ -170,7 +170,7 @@ services: {{web: {{image: 'web:1', listen: {}, health: /up, {keys}}}}}
         );
         let node = Node::of(&text);
         // The server has only a loopback address, which the script would refuse for a site.
-        let script = node.0.path().join("nodes/box/health.sh");
+        let script = node.0.path().join("nodes/box/installer/health.sh");
         let text = std::fs::read_to_string(&script).unwrap();
         std::fs::write(&script, text.replace(") reachable ", ") true ").replace("FOR_OTHERS=yes ", ""))
             .unwrap();
@@ -342,17 +342,17 @@ fn the_compose_health_check_tests_the_http_status() {
     .tree;
     assert!(run_check(&tree, "web").status.success());
     assert!(!run_check(&tree, "db").status.success());
-    assert!(tree.get("nodes/box/health.sh").is_none());
+    assert!(tree.get("nodes/box/installer/health.sh").is_none());
 }
 
 #[test]
 fn only_containers_that_a_file_can_start_are_checked() {
     let tree = without_docs(AS_WRITTEN).tree;
-    let script = file(&tree, "nodes/mgmt-host-1/health.sh");
+    let script = file(&tree, "nodes/mgmt-host-1/installer/health.sh");
     let checked: Vec<&str> =
         script.lines().filter_map(|line| line.trim().strip_prefix("watch ")?.split(' ').next()).collect();
     assert_eq!(checked, ["rancher-ha-cattle"]);
-    shellcheck(&tree, &["nodes/mgmt-host-1/health.sh"]);
+    shellcheck(&tree, &["nodes/mgmt-host-1/installer/health.sh"]);
 }
 
 fn shellcheck(tree: &rancher_gen::tree::Tree, scripts: &[&str]) {
@@ -399,7 +399,7 @@ fn a_server_on_the_loopback_address_is_healthy_only_without_other_clients() {
     let client = format!("  client: {{{idle}, traffic-to: [used, admin]}}\n");
     let tree =
         rendered_with_firewall_off(&containers(&rows.chain([client]).collect::<Vec<_>>().concat())).tree;
-    shellcheck(&tree, &["nodes/box/health.sh"]);
+    shellcheck(&tree, &["nodes/box/installer/health.sh"]);
     let etc = engine.install(&tree, "box");
     engine.create_network(&tree, "box");
     engine.docker(&["compose", "-f", etc.join("compose.yaml").to_str().unwrap(), "up", "-d"]);
@@ -410,7 +410,7 @@ fn a_server_on_the_loopback_address_is_healthy_only_without_other_clients() {
             format!("echo up >/up; /busybox mkdir -p /moved/up; {}", starts.collect::<Vec<_>>().join(" && "));
         let script = script.replace("OWN", "$(/busybox hostname -i)");
         engine.docker(&["exec", name, "/busybox", "sh", "-c", &script]);
-        let output = engine.command("bash").arg(etc.join("health.sh")).arg(name).output().unwrap();
+        let output = engine.command("bash").arg(etc.join("installer/health.sh")).arg(name).output().unwrap();
         let told = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.code() == Some(code) && told.contains(reason), "{name}: {told}");
     }
@@ -430,7 +430,7 @@ fn a_container_starts_when_the_health_checks_before_it_succeed() {
 "
     )))
     .tree;
-    shellcheck(&tree, &["nodes/box/health.sh", "nodes/box/start.person.sh"]);
+    shellcheck(&tree, &["nodes/box/installer/health.sh", "nodes/box/start.person.sh"]);
     let etc = engine.install(&tree, "box");
     engine.create_network(&tree, "box");
     // As the unit does before the script runs.
@@ -479,8 +479,8 @@ ip link set lo up
 PATH=$PWD:$PATH
 cli() { REDISCLI_AUTH='two words' redis-cli -p 7000 "$@" 2>&1; }
 await() { for _ in {1..200}; do cli set key 1 | grep -q "$1" && return; sleep 0.1; done; }
-judge() { bash nodes/box/health.sh db 2>&1 | cut -d. -f1 | grep ^unhealthy || echo "$1: no objection"; }
-ask_as_installer() { RANCHER_GEN_PID=$$ bash nodes/box/health.sh db 2>/dev/null | grep ^saves; }
+judge() { bash nodes/box/installer/health.sh db 2>&1 | cut -d. -f1 | grep ^unhealthy || echo "$1: no objection"; }
+ask_as_installer() { RANCHER_GEN_PID=$$ bash nodes/box/installer/health.sh db 2>/dev/null | grep ^saves; }
 judge silent
 (exec -a redis-server redis-check-rdb --port 7000 --requirepass 'two words' >/dev/null) &
 trap 'kill -9 $!' EXIT
@@ -492,7 +492,7 @@ ask_as_installer
 kill -STOP $!; ask_as_installer
 "#;
     let text = topology("docker-29", &[]) + "  db: {image: 'redis:8.2.1', placement: box}";
-    shellcheck(&rendered_with_firewall_off(&text).tree, &["nodes/box/health.sh"]);
+    shellcheck(&rendered_with_firewall_off(&text).tree, &["nodes/box/installer/health.sh"]);
     let node = Node::of(&text);
     crate::support::lab::script(node.0.path(), "docker", STUB);
     let output = Command::new("unshare")

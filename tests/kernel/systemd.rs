@@ -61,7 +61,7 @@ fn systemd_accepts_every_unit_as_it_is_installed() {
 
 /// Writes `containers.sh` into a folder, and returns a unit's command with that path.
 fn with_script(command: &str, tree: &Tree, folder: &Path) -> String {
-    script(folder, "containers.sh", file(tree, "nodes/mgmt-host-1/containers.sh"));
+    script(folder, "containers.sh", file(tree, "nodes/mgmt-host-1/installer/containers.sh"));
     command.replace("/etc/rancher-gen", folder.to_str().unwrap())
 }
 

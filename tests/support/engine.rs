@@ -143,7 +143,8 @@ impl Engine {
         let unit = file(tree, &format!("nodes/{node}/systemd/rancher-gen-network@services.service"));
         let etc = self.folder.path().join("etc");
         fs::create_dir_all(&etc).unwrap();
-        fs::write(etc.join("containers.sh"), file(tree, &format!("nodes/{node}/containers.sh"))).unwrap();
+        fs::write(etc.join("containers.sh"), file(tree, &format!("nodes/{node}/installer/containers.sh")))
+            .unwrap();
         self.run_unit(unit, &["ExecStart"]);
     }
 

@@ -47,7 +47,7 @@ fn the_units_and_scripts_of_jobs_are_valid() {
     onto(&rendered(&topology("docker-29", services)).tree, folder.path());
     let node = folder.path().join("nodes/n-1");
     let shell = |script: &str| run(program("bash").args(["-ec", script]).current_dir(&node));
-    shell("shellcheck -x job.sh prepare.*.sh start.*.sh; mkdir image; ./install.sh --root image");
+    shell("shellcheck -x installer/job.sh prepare.*.sh start.*.sh; mkdir image; ./install.sh --root image");
     assert_eq!(shell("cat image/var/lib/rancher-gen/held"), "side\nweb\n");
     // The image gets systemd's standard units, and stubs for the programs. systemd only warns about unknown settings.
     let verify = r"for name in usr/bin/docker bin/bash bin/true; do install -D /bin/true image/$name; done

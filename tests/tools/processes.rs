@@ -13,7 +13,7 @@ fn the_scripts_of_a_node_pass_shellcheck() {
         onto(&rendered(&text).tree, folder.path());
         run(program("shellcheck")
             .current_dir(folder.path().join("nodes/n-1"))
-            .args(["health.sh", "probe.sh"]));
+            .args(["installer/health.sh", "probe.sh"]));
     }
 }
 

@@ -174,7 +174,7 @@ fn definitions(tree: &Path) -> BTreeMap<String, String> {
         // The changelog says that PostgreSQL's container is replaced for its shared memory.
         let is_compared = |line: &&str| !line.starts_with('#') && !line.starts_with("    shm_size: ");
         let lines: Vec<_> = text.lines().filter(|line| !is_compose || is_compared(line)).collect();
-        files.insert(path.to_owned(), lines.join("\n"));
+        files.insert(path.replace("/installer/", "/"), lines.join("\n"));
     }
     files
 }

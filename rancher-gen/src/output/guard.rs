@@ -99,7 +99,7 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
     let topology = cx.topology;
     let folder = format!("nodes/{}", topology[node].name);
     let view = UnitView { name: &topology[node].name, systemd: topology.pool_of(node).systemd };
-    out.file(&format!("{folder}/guard.sh"), cx.shared("guard/guard.sh.j2")?, Mode::Executable)?;
+    out.file(&format!("{folder}/installer/guard.sh"), cx.shared("guard/guard.sh.j2")?, Mode::Executable)?;
     // No starter's unit has such a name, because names contain no `@`.
     let unit = format!("{folder}/systemd/rancher-gen-guard@node");
     out.template(cx, &format!("{unit}.service"), "guard/guard.service.j2", &view)?;
@@ -140,7 +140,7 @@ fn render_data(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<()
         return Ok(());
     }
 
-    out.file(&format!("{node_folder}/guarded.list"), list, Mode::Plain)?;
+    out.file(&format!("{node_folder}/installer/guarded.list"), list, Mode::Plain)?;
     if has_containers {
         let path = format!("{node_folder}/systemd/docker.service.d/20-rancher-gen-data.conf");
         out.file(&path, cx.shared("guard/docker.conf.j2")?, Mode::Plain)?;
@@ -178,7 +178,7 @@ fn render_networks(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Resul
         let _ = writeln!(list, "{}", words.join("\t"));
     }
     let folder = format!("nodes/{}", topology[node].name);
-    out.file(&format!("{folder}/networks.list"), list, Mode::Plain)?;
+    out.file(&format!("{folder}/installer/networks.list"), list, Mode::Plain)?;
     // A change of that unit itself would keep the node's containers from starting first.
     let path = format!("{folder}/systemd/{}.d/mtu.conf", compose::NETWORK_UNIT);
     out.file(&path, cx.shared("guard/network.conf.j2")?, Mode::Plain)

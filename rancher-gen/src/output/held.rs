@@ -60,5 +60,5 @@ pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering
     if list.is_empty() {
         return Ok(());
     }
-    out.file(&format!("nodes/{}/needs.list", topology[node].name), list, Mode::Plain)
+    out.file(&format!("nodes/{}/installer/needs.list", topology[node].name), list, Mode::Plain)
 }

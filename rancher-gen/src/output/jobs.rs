@@ -13,7 +13,7 @@ use super::{Context, RenderError, Rendering};
 use crate::tree::{Mode, digest};
 
 /// The name of the list of jobs in a node's folder.
-pub(crate) const LIST: &str = "jobs.list";
+pub(crate) const LIST: &str = "installer/jobs.list";
 
 /// The start of a command that must not change the containers that wait for a job, or for their data.
 pub(super) const GUARD: &str = "/bin/bash /etc/rancher-gen/job.sh guard ";
@@ -107,7 +107,11 @@ pub(super) fn render_lists(cx: &Context<'_>, node: NodeId, out: &mut Rendering) 
             let _ = writeln!(waits, "{name}\t{}\t{}\t{on}", job.name, version(topology, job));
         }
     }
-    for (name, list) in [(LIST, jobs), ("waits.list", waits), ("job-servers.list", server_list(cx, node)?)] {
+    for (name, list) in [
+        (LIST, jobs),
+        ("installer/waits.list", waits),
+        ("installer/job-servers.list", server_list(cx, node)?),
+    ] {
         if !list.is_empty() {
             out.file(&format!("nodes/{}/{name}", topology[node].name), list, Mode::Plain)?;
         }

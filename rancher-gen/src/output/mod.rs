@@ -43,6 +43,7 @@ use rancher_topology::lint::{Allowed, Report};
 use rancher_topology::policy::containers::AddressClasses;
 use rancher_topology::policy::firewall::Firewall;
 use rancher_topology::policy::{HostPolicy, SecurityPolicy, host_policies};
+use rancher_topology::reach::Reach;
 use rancher_topology::topology::{ConfigFile, NodeId};
 use rancher_topology::{Severity, Topology};
 use serde::Serialize;
@@ -122,6 +123,7 @@ pub struct Context<'t> {
     /// The result of the validation, if the caller has one.
     report: Option<&'t Report>,
     address_classes: AddressClasses,
+    reach: Reach<'t>,
     shared: Mutex<BTreeMap<&'static str, Arc<str>>>,
     made: Mutex<BTreeMap<TypeId, Arc<dyn Any + Send + Sync>>>,
 }
@@ -403,6 +405,7 @@ impl<'t> Inputs<'t> {
             is_plain: selection.is_plain(),
             report,
             address_classes: AddressClasses::of(topology),
+            reach: Reach::of(topology, flows, policy),
             shared: Mutex::default(),
             made: Mutex::default(),
         }

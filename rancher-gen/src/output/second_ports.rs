@@ -1,4 +1,4 @@
-//! The folder `second-ports`, which tells that a node and its proxy are ready for the second port of a site.
+//! The folder `installer/second-ports`, which tells that a node and its proxy are ready for the second port of a site.
 //!
 //! A file has the number of that port as its name. It contains the first port, and `alternates` or `temporary`.
 
@@ -9,7 +9,7 @@ use rancher_topology::topology::{NodeId, SecondPort, Topology};
 use super::{Context, RenderError, Rendering};
 use crate::tree::Mode;
 
-pub(crate) const FOLDER: &str = "second-ports/";
+pub(crate) const FOLDER: &str = "installer/second-ports/";
 
 /// The start of the variable of a compose file that has the present host port of a site.
 const VARIABLE: &str = "${RANCHER_GEN_PORT_";

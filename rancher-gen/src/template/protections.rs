@@ -131,8 +131,8 @@ const PROTECTIONS: &[Protection] = &[
     },
     Protection {
         templates: &["install/install.sh.j2", "node/changes/files/plan.sh.j2"],
-        text: "\"$HERE\"/containers.sh",
-        loss: "the units lack their script",
+        text: "/installer/",
+        loss: "install.sh does not find the scripts and lists in its folder `installer`",
     },
     Protection {
         templates: &["iptables/firewall.sh.j2"],

@@ -2,6 +2,7 @@
 //!
 //! The sender's node decides before any address translation. So a rule has the address and port that the client dials.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 use ipnet::{IpNet, Ipv4Net};
@@ -125,7 +126,7 @@ pub fn container_rules(
     node: NodeId,
 ) -> Vec<ContainerRule> {
     let owner = topology.namespace_service(service);
-    let mut rules = RuleList { topology, owner, node, rules: Vec::new() };
+    let mut rules = RuleList { topology, owner, node, rules: Vec::new(), other_nodes: BTreeMap::new() };
     for client in topology.namespace_members(owner, node) {
         for flow in flows.from(FlowEndpoint::Service(client)).filter(|flow| flow.has_known_ports(topology)) {
             rules.add_flow(flow);
@@ -152,9 +153,11 @@ struct RuleList<'t> {
     owner: ServiceId,
     node: NodeId,
     rules: Vec<ContainerRule>,
+    /// The addresses of each list of nodes, without this node. A server on thousands of nodes can have many ports.
+    other_nodes: BTreeMap<&'t [NodeId], Vec<Ipv4Net>>,
 }
 
-impl RuleList<'_> {
+impl<'t> RuleList<'t> {
     fn add(&mut self, destination: ContainerDestination, ports: Ports, purpose: &str) {
         self.rules.push(ContainerRule { destination, ports, purpose: purpose.to_owned() });
     }
@@ -166,7 +169,7 @@ impl RuleList<'_> {
         }
     }
 
-    fn add_nodes(&mut self, nodes: &[NodeId], scope: Scope, ports: Ports, purpose: &str) {
+    fn add_nodes(&mut self, nodes: &'t [NodeId], scope: Scope, ports: Ports, purpose: &str) {
         if scope != Scope::OtherNodes && nodes.contains(&self.node) {
             self.add(ContainerDestination::OwnNode, ports, purpose);
             // Behind a NAT, the node itself lacks its public address.
@@ -176,8 +179,11 @@ impl RuleList<'_> {
             self.add_networks(translated, ports, purpose);
         }
         if scope != Scope::OwnNode {
-            let others = nodes.iter().filter(|node| **node != self.node);
-            let addresses: Vec<_> = others.flat_map(|node| addresses_of_node(self.topology, *node)).collect();
+            let addresses = self.other_nodes.entry(nodes).or_insert_with(|| {
+                let others = nodes.iter().filter(|node| **node != self.node);
+                Ipv4Net::aggregate(&others.flat_map(|node| addresses_of_node(self.topology, *node)).collect())
+            });
+            let addresses = addresses.clone();
             self.add_networks(addresses, ports, purpose);
         }
     }

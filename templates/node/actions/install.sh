@@ -112,7 +112,7 @@ restore_files() { # NAMES with commas
             healthy=$(kept_file "$path")
             if [ ! -e "$healthy" ] || [ ! -e "$ETC/$path" ] || cmp -s "$healthy" "$ETC/$path"; then continue; fi
             staged+=("$healthy$TAB$ETC/$path") lines+=("$(digest "$healthy")  $ETC/$path")
-        done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
+        done < <(grep -sF "${TAB}files/$name/" "$HERE/installer/files.list")
     done
     if [ -z "${staged[*]-}" ]; then return; fi
     read_list
@@ -126,8 +126,8 @@ restore_files() { # NAMES with commas
 # Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
 run_due_jobs() {
     local name job node
-    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
-    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/waits.list" ]; then return; fi
+    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/installer/job.sh" ]; then return; fi
+    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/installer/waits.list" ]; then return; fi
     if [ -n "$DRY" ]; then
         if [ -n "$JOB_OPTION" ]; then return; fi
         for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done

@@ -2,7 +2,7 @@
 # Owns the order of the steps with which a stand-in gets the clients.
 
 check_starts_first() { # CONTAINER
-    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
+    if ! live || [[ $1 == */* || ! -e $HERE/installer/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
 }
 
 start_stand_in() { # CONTAINER

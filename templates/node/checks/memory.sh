@@ -47,8 +47,8 @@ check_memory_kills() {
 report_memory_for_stand_ins() {
     local name
     for name in $INSTALLED_CONTAINERS; do
-        [[ -e $HERE/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
+        [[ -e $HERE/installer/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
         if facts_of "$name" && find_used_memory "${FACT[pid]}"; then report_item used-memory "[\"$name\",$KIBIBYTES]"; fi
     done
-    if [ -d "$HERE/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
+    if [ -d "$HERE/installer/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
 }

@@ -68,7 +68,7 @@ report_stand_ins() {
         problem update "$name" "the update of $name has not finished: $role"
     done
     for name in "${!FACTS[@]}"; do
-        if [ -e "$HERE/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
+        if [ -e "$HERE/installer/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
     done
 }
 

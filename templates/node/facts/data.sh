@@ -58,7 +58,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 # Prints the data that the installed version uses and this folder does not.
 leaving_data() {
     local name
-    used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
+    used_folders | grep -vxF -- "$(cat "$HERE/installer/data" 2>/dev/null)"
     for name in $INSTALLED_CONTAINERS; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
@@ -77,8 +77,8 @@ holds_service() { # SERVICE
 # Prints the data of the services that this run starts. A held service can still be waiting for its copy.
 starting_data() {
     local line
-    if [ ! -e "$HERE/data" ]; then return; fi
-    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/data"
+    if [ ! -e "$HERE/installer/data" ]; then return; fi
+    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/installer/data"
 }
 
 held_data() {
@@ -147,21 +147,21 @@ report_lost_data() {
 
 report_empty_data() {
     local folder
-    if [ ! -e "$HERE/data" ]; then return; fi
+    if [ ! -e "$HERE/installer/data" ]; then return; fi
     while IFS= read -r folder; do
         if has_no_data "$folder"; then report_text empty-data "$folder"; fi
-    done < <(cut -f2 "$HERE/data" | sort -u)
+    done < <(cut -f2 "$HERE/installer/data" | sort -u)
 }
 
 # Prints NAME<tab>SERVICE for each container, process or job that waits for the data of a service.
 waits_for_data() {
     local service folder path
-    if ! live || ! expects_data || [ ! -e "$HERE/needs.list" ]; then return; fi
+    if ! live || ! expects_data || [ ! -e "$HERE/installer/needs.list" ]; then return; fi
     while IFS=$TAB read -r service folder; do
         if is_left "$service" || ! is_expected "$folder"; then continue; fi
         if path=$(path_if_known "$folder") && ! is_empty "$path"; then continue; fi
-        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/needs.list"
-    done <"$HERE/data" | sort -u
+        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/installer/needs.list"
+    done <"$HERE/installer/data" | sort -u
 }
 
 # Prints a service whose missing data keeps a job or one of its servers from starting.

@@ -25,5 +25,5 @@ held_back() { sort -u -k1,1 "$HELD_BACK"; }
 write_held_back() { # LINES
     if [ -z "$1" ]; then change rm -f "$HELD_BACK" "$EXPECTED" && return; fi
     put_setting "$HELD_BACK" "$1"
-    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/data" | grep -xFf "$EXPECTED")"
+    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/installer/data" | grep -xFf "$EXPECTED")"
 }

@@ -28,6 +28,8 @@ copy_this_folder() { # TO healthy|first
     { [ ! -e "$1" ] || rm -rf "$1"; } && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
     # These belong to one deployment.
     rm -f "$1/pins" "$1/salt"
+    # The installers of all versions read this record.
+    [ ! -e "$1/installer/ports.list" ] || cp "$1/installer/ports.list" "$1/" || return
     for name in $SETS; do
         [ -e "$1/iptables/$name.ipset" ] || cp "$HERE/../../cluster/iptables/$name.ipset" "$1/iptables/" || return
     done

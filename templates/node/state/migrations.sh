@@ -22,15 +22,16 @@ drop_invalid_addresses() {
 # A kept installer without --checksum knows no fence. It would start a service on data that has moved, or hand the node back.
 renew_kept_installer() {
     if [ ! -e "$KEPT_INSTALLER" ] || grep -qe --checksum "$KEPT_INSTALLER"; then return; fi
-    copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
+    # That folder has the installer's files at its top.
+    { ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
 }
 
 # The kept folder had no ports.list. Where a service chooses its own address, a helper of it can hold the port, so these count as kept.
 add_kept_ports() {
     local lines
     if [ ! -e "$KEPT_FOLDER" ] || [ -e "$KEPT_PORTS" ]; then return; fi
-    if [ ! -e "$HERE/ports.list" ]; then IS_POSTPONED=yes && return; fi
-    if lines=$(grep -s ' unknown$' "$HERE/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
+    if [ ! -e "$HERE/installer/ports.list" ]; then IS_POSTPONED=yes && return; fi
+    if lines=$(grep -s ' unknown$' "$HERE/installer/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
 }
 
 # `history` had only the line of JSON. Its topologies cannot match, because their quotes are escaped.

@@ -12,7 +12,7 @@ declare -A REPLACED_VALUES=()
 load_secrets() {
     local at name own=0
     local -A is_given=() earlier=()
-    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/installer/certificates.list" ]; then return; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
     for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
     for name in $RESTORED_SECRETS; do

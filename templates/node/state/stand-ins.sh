@@ -61,9 +61,9 @@ forget_stand_in() { # CONTAINER
 
 copy_stand_in_files() { # CONTAINER
     local folder=$STAND_INS/$1 mode owner path
-    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
+    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/installer/stand-ins/$1"/* "$folder" || return
     printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
     while IFS=$TAB read -r mode owner path; do
         install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
-    done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
+    done < <(grep -sF "${TAB}files/$1/" "$HERE/installer/files.list")
 }

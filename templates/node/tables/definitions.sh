@@ -59,9 +59,16 @@ read_compose_file() { # FILE
 # By the path of a compose file: its text, and the digest of that text. So each version of a file is hashed once.
 declare -A HASHED_TEXT=() HASH_OF=()
 
+# Sets DEFINITIONS_FILE, and fails if there is none. The installed table is beside the compose files.
+find_definitions_file() { # FOLDER
+    DEFINITIONS_FILE=$1/$DEFINITIONS
+    if [ "$1" = "$HERE" ]; then DEFINITIONS_FILE=$HERE/installer/$DEFINITIONS; fi
+    [ -f "$DEFINITIONS_FILE" ]
+}
+
 table_describes() { # COMPOSE-FILE
-    local text table=${1%/*}/$DEFINITIONS
-    [ -f "$table" ] || return 1
+    local text
+    find_definitions_file "${1%/*}" || return 1
     read_file "$1"
     text=$FILE_TEXT
     if [ "${HASHED_TEXT[$1]-unknown}" != "$text" ]; then
@@ -69,7 +76,7 @@ table_describes() { # COMPOSE-FILE
         find_digest <(printf %s "$FILE_TEXT")
         HASHED_TEXT[$1]=$text HASH_OF[$1]=$DIGEST
     fi
-    file_has_line "$table" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
+    file_has_line "$DEFINITIONS_FILE" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
 }
 
 has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
@@ -82,10 +89,10 @@ has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
 
 add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     local file kind value
-    if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
+    find_definitions_file "$1" || return 0
     while IFS=$TAB read -r file kind value; do
         if [[ $file == "$2" && $kind == "$3" ]]; then DEFINED+=$value$'\n'; fi
-    done <"$1/$DEFINITIONS"
+    done <"$DEFINITIONS_FILE"
 }
 
 # For a file that no table describes. This relies on the layout of the built-in template, and can also print words that are no mounts.

@@ -8,17 +8,17 @@ FOLDER_JOBS=''
 read_jobs() {
     local name
     FOLDER_JOBS=''
-    if [ ! -e "$HERE/jobs.list" ]; then return; fi
-    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/jobs.list"
+    if [ ! -e "$HERE/installer/jobs.list" ]; then return; fi
+    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/installer/jobs.list"
 }
 
-has_waits() { [ -e "$HERE/waits.list" ]; }
+has_waits() { [ -e "$HERE/installer/waits.list" ]; }
 
 # A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
-wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
+wait_list() { [ ! -e "$HERE/installer/waits.list" ] || cat "$HERE/installer/waits.list"; }
 
 job_field() { # JOB NUMBER
-    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
+    [ ! -e "$HERE/installer/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/installer/jobs.list"
 }
 
 job_unit() { echo "rancher-gen-job@$1.service"; }
@@ -39,7 +39,7 @@ read_installed_jobs() {
 }
 
 # A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
-job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+job_server_list() { [ ! -e "$HERE/installer/job-servers.list" ] || cat "$HERE/installer/job-servers.list"; }
 
 # Succeeds if no other service uses a file.
 belongs_to() { # SERVICE TARGET

@@ -1,11 +1,11 @@
 # --- the other rendered lists ----------------------------------------------------------------------------------------
 # Owns their reading.
 
-certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
+certificate_list() { [ ! -e "$HERE/installer/certificates.list" ] || cat "$HERE/installer/certificates.list"; }
 
 # Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
-mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
+mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/installer/volumes.list"; } # VOLUME
 
 # guard.sh describes the list.
 need_for() { # SERVICE FOLDER

@@ -21,8 +21,8 @@ read_settings() {
 
 read_file_modes() {
     local name mode owner path
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
+    if [ -e "$HERE/installer/files.list" ]; then
+        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/installer/files.list"
     fi
     for name in $PROCESSES; do
         find_process_setting "$HERE" "$name" file

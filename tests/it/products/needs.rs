@@ -193,7 +193,7 @@ fn a_data_folder_belongs_to_the_user_of_the_image() {
     }
     says(&with("image: 'jenkins/jenkins:2.504.1'", ""), "data-without-volume", "volume-owner: ");
     let named = with("image: 'sonatype/nexus3:3.80.0', product: nexus, volumes: '/srv/a:/nexus-data'", "");
-    assert!(of_node(&named, "folders").starts_with("200:200\t/srv/a"));
+    assert!(of_node(&named, "installer/folders").starts_with("200:200\t/srv/a"));
 }
 
 #[test]
@@ -647,7 +647,7 @@ fn redis_8_needs_to_own_a_new_disk() {
     }
     let text = with("image: 'redis:8.2.1', product: redis, volumes: '/mnt/volume:/data'", "");
     says(&text, "data-owner", "");
-    assert_eq!(of_node(&text, "folders"), "999:999\t/mnt/volume\ts\n");
+    assert_eq!(of_node(&text, "installer/folders"), "999:999\t/mnt/volume\ts\n");
 }
 
 #[test]

@@ -391,7 +391,10 @@ services:
         let tree = rendered(&text).tree;
         let file = "files/web/f $g #h 'i'";
         assert_eq!(&*tree.get(&format!("nodes/box/{file}")).unwrap().contents, contents);
-        assert_eq!(&*tree.get("nodes/box/files.list").unwrap().contents, format!("0700\t1:2\t{file}\n"));
+        assert_eq!(
+            &*tree.get("nodes/box/installer/files.list").unwrap().contents,
+            format!("0700\t1:2\t{file}\n")
+        );
         let folder = tempfile::tempdir().unwrap();
         onto(&tree, folder.path());
         let read = config(generation, &[&folder.path().join("nodes/box/compose.yaml")]);

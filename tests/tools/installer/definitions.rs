@@ -17,7 +17,7 @@ services:
 
 /// `facts` prints the answers about the installed files, in which a folder is `written`, `read` or `unused`.
 const FACTS: &str = r#"
-mkdir -p $ETC; cp out/nodes/n-1/{compose*.yaml,definitions.list} $ETC
+mkdir -p $ETC; cp out/nodes/n-1/{compose*.yaml,installer/definitions.list} $ETC
 installed_topology() { find_topology $ETC && echo $TOPOLOGY; }
 installed_images() { defined_in image $ETC/compose*.yaml; }
 facts() {

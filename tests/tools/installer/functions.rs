@@ -135,8 +135,8 @@ fn ranges_names_and_versions_are_compared() {
 #[test]
 fn a_service_waits_for_its_job_on_any_node() {
     let node = Node::new();
-    node.write("jobs.list", "migrate\tv2\tonce\t\nbackup\tv1\tscheduled\t\n");
-    node.write("waits.list", "web\tmigrate\tv2\tn-1\nworker\tseed\tv1\tn-2\n");
+    node.write("installer/jobs.list", "migrate\tv2\tonce\t\nbackup\tv1\tscheduled\t\n");
+    node.write("installer/waits.list", "web\tmigrate\tv2\tn-1\nworker\tseed\tv1\tn-2\n");
     node.check(
         "",
         &[

@@ -70,7 +70,7 @@ fn a_machine_reports_who_it_is() {
 #[test]
 fn data_is_lost_if_an_empty_folder_has_replaced_its_own() {
     let node = Node::new();
-    node.write("data", "db\t~/db\n");
+    node.write("installer/data", "db\t~/db\n");
     let setup = "state() { report_empty_data; report_lost_data; echo $(listed_as empty-data) $(listed_as lost-data); }";
     let (empty, lost) = (r#""~/db" none"#, r#""~/db" "~/db""#);
     node.check(
@@ -113,9 +113,9 @@ fn a_volume_is_empty_only_if_that_is_known() {
 #[test]
 fn expected_data_holds_its_services_back() {
     let node = Node::new();
-    node.write("data", "db\t~/db\ncache\t~/cache\nnew\t~/new\n");
-    node.write("needs.list", "db\tdb\nweb\tdb\nnew\tnew\n");
-    node.write("jobs.list", "migrate\t1\tonce\tdb\n");
+    node.write("installer/data", "db\t~/db\ncache\t~/cache\nnew\t~/new\n");
+    node.write("installer/needs.list", "db\tdb\nweb\tdb\nnew\tnew\n");
+    node.write("installer/jobs.list", "migrate\t1\tonce\tdb\n");
     node.check(
         "NEW=(x); pass() { hold_waiting; record_data >/dev/null; echo $HELD / $(claims | cut -f1); }",
         &[
@@ -135,14 +135,17 @@ fn expected_data_holds_its_services_back() {
 #[test]
 fn a_job_is_due_again_until_it_has_succeeded() {
     let node = Node::new();
-    node.write("jobs.list", "migrate\tv2\tonce\t\n");
+    node.write("installer/jobs.list", "migrate\tv2\tonce\t\n");
     node.write("var/lib/rancher-gen/jobs/migrate/succeeded", "v1\nv2\n");
     node.check(
         "",
         &[
             ("due_jobs", ""),
             ("printf 'rerun %s\n' migrate migrate other | write_records; due_jobs", "migrate"),
-            ("echo v2 >>$JOBS/migrate/succeeded; due_jobs; sed -i s/v2/v1/ jobs.list; due_jobs", ""),
+            (
+                "echo v2 >>$JOBS/migrate/succeeded; due_jobs; sed -i s/v2/v1/ installer/jobs.list; due_jobs",
+                "",
+            ),
             ("write_records <<<rerun", "install.sh: expected `rerun JOB`…"),
         ],
     );

@@ -17,7 +17,7 @@ has_present_format() { [ "$(<$FORMAT_RECORD)" = ${#MIGRATIONS[@]} ] && echo pres
 fn stored_node(command: &str) -> Node {
     let node = Node::new();
     node.run(&format!("(cd '{}' && {command}) | tar -x || exit", top().join("tests/stored").display()));
-    node.write("ports.list", "web tcp 80 80 all\n");
+    node.write("installer/ports.list", "web tcp 80 80 all\n");
     node
 }
 
@@ -67,8 +67,11 @@ fn the_number_waits_for_a_complete_folder_and_for_room_on_the_disk() {
         RUNS,
         &[
             ("mkdir $FORMAT_RECORD.new; alter; rmdir $FORMAT_RECORD.new", "none"),
-            ("rm $HERE/ports.list; alter; cat $FORMAT_RECORD", "none\n2"),
-            ("echo 'db tcp 80 80 unknown' >$HERE/ports.list; alter; has_present_format", "none\npresent"),
+            ("rm $HERE/installer/ports.list; alter; cat $FORMAT_RECORD", "none\n2"),
+            (
+                "echo 'db tcp 80 80 unknown' >$HERE/installer/ports.list; alter; has_present_format",
+                "none\npresent",
+            ),
             ("cat $KEPT_PORTS", "db tcp 80 80 unknown"),
         ],
     );
@@ -93,7 +96,7 @@ fn a_later_or_damaged_format_is_refused_and_the_lock_is_still_released() {
 #[test]
 fn the_migrations_convert_each_record_also_for_a_dry_run() {
     let node = Node::new();
-    node.write("ports.list", "db tcp 80 80 unknown\nweb tcp 81 81 all\n");
+    node.write("installer/ports.list", "db tcp 80 80 unknown\nweb tcp 81 81 all\n");
     node.write("var/lib/rancher-gen/folder/healthy", "");
     node.write(
         "var/lib/rancher-gen/taken-over",

@@ -113,7 +113,7 @@ fn each_record_follows_what_it_records_onto_the_disk() {
 fn the_claim_and_the_mark_of_an_unfinished_run_are_on_the_disk_before_the_files() {
     let node = Node::new();
     node.write("compose.yaml", "services: {}\n");
-    node.write("data", "db\t/srv/db\n");
+    node.write("installer/data", "db\t/srv/db\n");
     let trace = traced(&node, "main --any-host");
     let renamed =
         ["/data\"", "/installed\"", "/unfinished\"", "/compose.yaml\""].map(|name| ["rename", name]);
@@ -184,7 +184,7 @@ differs() { rm -rf b; cp -a a b; (cd b && eval "$1"); if [ "$(checksum a)" = "$(
 #[test]
 fn nothing_starts_on_an_old_copy() {
     let node = with_db();
-    node.write("data", "db\t~/old\n");
+    node.write("installer/data", "db\t~/old\n");
     node.write(
         "var/lib/rancher-gen/cluster.json",
         r#"{"data": ["n-2\tdb\t~/old", "n-1\tdb\t~/old", "n-2\tup\t~/site"]}"#,

@@ -9,7 +9,7 @@ PROCESSES='haproxy db' COMPOSE=compose
 ss() { echo heading; echo "$SOCKET"; }
 control_groups_of() { echo "0::$GROUP"; }
 taken() {
-    echo "$1" >"$HERE/ports.list"
+    echo "$1" >"$HERE/installer/ports.list"
     SOCKET="${2% *} LISTEN 0 5 ${2#* } *:*" GROUP=${4-/user.slice}
     if [ -n "$3" ]; then SOCKET+=" users:((\"$3\",pid=7,fd=3))"; fi
     (check_ports && echo free) 2>&1 | sed -n 's/^ *//; /needs\|^free/p'

@@ -7,7 +7,7 @@ const SHOW: &str = r#"show() { printf %s "$PROBLEM_LINES" | tr '\t' '|'; }"#;
 #[test]
 fn a_folder_is_the_recorded_one_or_a_problem() {
     let node = Node::new();
-    node.write("data", "db\t~/disk/db\n");
+    node.write("installer/data", "db\t~/disk/db\n");
     let setup = r#"ENGINE=none; mountpoint() { [ -e ~/mounted ]; }
         judge() { printf 'db\tdb\t%s\t%s\tunit\n' ~/disk/db "$1" >$ETC/guarded.list; check_data; show; }"#;
     node.check(
@@ -43,7 +43,7 @@ fn a_folder_is_the_recorded_one_or_a_problem() {
 #[test]
 fn a_copy_is_the_data_and_a_folder_without_files_has_nothing_to_lose() {
     let node = Node::new();
-    node.write("data", "web\t~/disk/uploads\nweb\t~/disk/exports\n");
+    node.write("installer/data", "web\t~/disk/uploads\nweb\t~/disk/exports\n");
     node.write("etc/rancher-gen/guard.sh", "");
     node.write("etc/rancher-gen/backups/web/backup.conf", "");
     // The kernel's clock for files advances in steps.

@@ -247,7 +247,7 @@ impl Cluster {
         #[cfg(test)]
         self.events.push(job.to_owned());
         let node = self.node(host);
-        for row in rows(&node.new, "jobs.list") {
+        for row in rows(&node.new, "installer/jobs.list") {
             if let [name, version, ..] = row[..]
                 && name == job
             {

@@ -214,7 +214,7 @@ impl Machines {
 
 fn awaited_jobs(files: &Files) -> Vec<String> {
     let mut jobs = Vec::new();
-    for row in rows(files, "waits.list") {
+    for row in rows(files, "installer/waits.list") {
         if let [_, job, ..] = row[..] {
             jobs.push(job.to_owned());
         }
@@ -224,7 +224,7 @@ fn awaited_jobs(files: &Files) -> Vec<String> {
 
 /// Adds the jobs that have no container.
 fn add_host_jobs(files: &Files, state: &mut NodeState) {
-    for row in rows(files, "jobs.list") {
+    for row in rows(files, "installer/jobs.list") {
         if let [name, ..] = row[..]
             && !state.jobs.iter().any(|job| job.name == name)
         {

@@ -154,20 +154,20 @@ impl Node {
         };
         for (path, text) in &wanted {
             if installed.get(path) != Some(text) {
-                pending.put.push(InstalledPath(format!("/etc/rancher-gen/{path}")));
+                pending.put.push(InstalledPath::of(path));
             }
         }
         for (name, text) in below(&installed, "compose") {
             pending.compose_files.push(ComposeFile { name, text: text.to_string() });
         }
-        for row in rows(&self.new, "jobs.list") {
+        for row in rows(&self.new, "installer/jobs.list") {
             if let [job, version, "once", ..] = row[..]
                 && !self.succeeded.contains(version)
             {
                 pending.due_jobs.push(job.to_owned());
             }
         }
-        for row in rows(&self.new, "data") {
+        for row in rows(&self.new, "installer/data") {
             if let [_, path, ..] = row[..]
                 && !self.disk.contains_key(path)
             {
@@ -214,7 +214,7 @@ impl Node {
         self.is_unconfirmed = false;
         self.is_unfinished = true;
         self.held.clear();
-        for row in rows(&self.new, "waits.list") {
+        for row in rows(&self.new, "installer/waits.list") {
             if let [waiting, job, ..] = row[..]
                 && !self.after.iter().any(|succeeded| succeeded == job)
             {
@@ -285,7 +285,7 @@ impl Node {
     /// Uses the folders of the new version, and leaves the others.
     fn claim_folders(&mut self) {
         let mut wanted = BTreeSet::new();
-        for row in rows(&self.new, "data") {
+        for row in rows(&self.new, "installer/data") {
             if let [service, path, ..] = row[..] {
                 wanted.insert((service.to_owned(), path.to_owned()));
                 self.copies.remove(path);

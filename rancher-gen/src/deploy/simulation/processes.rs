@@ -19,8 +19,15 @@ use crate::remote::protocol::{NodeRequest, Remarks, decode, encode};
 use crate::remote::{Host, Nodes, locked};
 
 /// The starts of the installed paths that `Simulation` does not compare.
-const HOST_FILES: [&str; 7] =
-    ["processes/", "systemd/", "kubernetes.conf", "health.sh", "start.", "prepare.", "guarded.list"];
+const HOST_FILES: [&str; 7] = [
+    "processes/",
+    "systemd/",
+    "kubernetes.conf",
+    "installer/health.sh",
+    "start.",
+    "prepare.",
+    "installer/guarded.list",
+];
 
 /// The starts of the lines that name an image, a package or a release of Kubernetes.
 const DOWNLOADS: [&str; 3] = ["    image: ", "package\t", "K8S_VERSION="];

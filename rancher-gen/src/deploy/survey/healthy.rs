@@ -39,13 +39,13 @@ const NOT_INSTALLED: [&str; 14] = [
     "node.conf",
     "probe.sh",
     "charts/",
-    "data",
-    "jobs.list",
-    "waits.list",
-    "job-servers.list",
-    "ports.list",
-    "volumes.list",
-    "certificates.list",
+    "installer/data",
+    "installer/jobs.list",
+    "installer/waits.list",
+    "installer/job-servers.list",
+    "installer/ports.list",
+    "installer/volumes.list",
+    "installer/certificates.list",
 ];
 
 struct HealthyCluster<'a> {
@@ -377,7 +377,7 @@ fn add_changed_files(pending: &mut PendingChanges, folders: &NodeFolders<'_>, di
         }
         pending.changed = true;
         if folders.new.contains_key(name) {
-            pending.put.push(InstalledPath(format!("/etc/rancher-gen/{name}")));
+            pending.put.push(InstalledPath::of(name));
         }
         if name.starts_with("compose")
             && let Some(&text) = folders.old.get(name)

@@ -41,8 +41,8 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         return Ok(());
     }
     let folder = format!("nodes/{}", topology[node].name);
-    out.file(&format!("{folder}/assets.list"), list, Mode::Plain)?;
-    out.file(&format!("{folder}/assets.sh"), cx.shared("compose/assets.sh.j2")?, Mode::Executable)
+    out.file(&format!("{folder}/installer/assets.list"), list, Mode::Plain)?;
+    out.file(&format!("{folder}/installer/assets.sh"), cx.shared("compose/assets.sh.j2")?, Mode::Executable)
 }
 
 /// Returns the name of the node's folder with all versions of some assets. Neither a name nor the path has a `+`.

@@ -11,7 +11,7 @@ use saphyr_parser::{Event, Parser};
 use crate::tree::digest;
 
 /// The name of the table in a node's folder.
-pub(super) const FILE: &str = "definitions.list";
+pub(super) const FILE: &str = "installer/definitions.list";
 
 /// The table of one node.
 pub(super) struct Definitions {

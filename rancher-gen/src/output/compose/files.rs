@@ -58,7 +58,7 @@ pub(super) fn render(cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Res
         }
     }
     if !list.is_empty() && !cx.is_plain {
-        out.file(&format!("{folder}/files.list"), list, Mode::Plain)?;
+        out.file(&format!("{folder}/installer/files.list"), list, Mode::Plain)?;
     }
     Ok(())
 }

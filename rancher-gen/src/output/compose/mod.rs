@@ -340,7 +340,7 @@ impl Output for Compose {
             if !stacks.is_empty() {
                 out.file(&format!("{folder}/{}", definitions::FILE), definitions.into_text(), Mode::Plain)?;
                 let script = cx.shared("compose/containers.sh.j2")?;
-                out.file(&format!("{folder}/containers.sh"), script, Mode::Executable)?;
+                out.file(&format!("{folder}/installer/containers.sh"), script, Mode::Executable)?;
             }
             render_for_installer(cx, node, dialect, out)?;
             secrets(topology, node)
@@ -369,7 +369,7 @@ fn render_for_installer(
         out.template(cx, &path, "systemd/network.service.j2", &view)?;
     }
     if let Some(view) = health::script(cx, node)? {
-        out.template(cx, &format!("{folder}/health.sh"), "compose/health.sh.j2", &view)?;
+        out.template(cx, &format!("{folder}/installer/health.sh"), "compose/health.sh.j2", &view)?;
     }
     for note in health::notes(topology, node) {
         out.note(note);

@@ -41,7 +41,7 @@ pub(super) fn render(topology: &Topology, node: NodeId, out: &mut Rendering) -> 
     let folders: String = folders.into_iter().map(|(_, line)| line).collect();
     for (name, list) in [("mounted", files), ("folders", folders)] {
         if !list.is_empty() {
-            out.file(&format!("nodes/{}/{name}", topology[node].name), list, Mode::Plain)?;
+            out.file(&format!("nodes/{}/installer/{name}", topology[node].name), list, Mode::Plain)?;
         }
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The folder `stand-ins/CONTAINER`, from which the installer starts a new version beside the old one.
+//! The folder `installer/stand-ins/CONTAINER`, from which the installer starts a new version beside the old one.
 //!
 //! A stand-in has its own copies of configuration files and secrets, so it starts before any installed file changes.
 
@@ -23,7 +23,7 @@ pub(super) fn render(
     for instance in topology.containers_on(node).filter(|one| topology[topology[*one].service].starts_first())
     {
         let name = topology.container_name(instance);
-        let folder = format!("nodes/{}/stand-ins/{name}", topology[node].name);
+        let folder = format!("nodes/{}/installer/stand-ins/{name}", topology[node].name);
         let stack = Stack::of_twin(Twin::StandIn(name.to_string()), instance);
         let view = view::stand_in(cx, instance, &stack, dialect)?;
         out.template(cx, &format!("{folder}/compose.yaml"), "compose/compose.yaml.j2", &view)?;

@@ -68,5 +68,5 @@ pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering
     if list.is_empty() {
         return Ok(());
     }
-    out.file(&format!("nodes/{}/certificates.list", topology[node].name), list, Mode::Plain)
+    out.file(&format!("nodes/{}/installer/certificates.list", topology[node].name), list, Mode::Plain)
 }

@@ -229,7 +229,7 @@ impl Output for Install {
         updates::render(topology, node, out)?;
         let data: String = data(topology, node).map(|line| line + "\n").collect();
         if !data.is_empty() {
-            out.file(&format!("{folder}/data"), data, Mode::Plain)?;
+            out.file(&format!("{folder}/installer/data"), data, Mode::Plain)?;
         }
         out.file(&format!("{folder}/install.sh"), cx.shared("install/install.sh.j2")?, Mode::Executable)
     }

@@ -50,7 +50,7 @@ pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering
     if list.is_empty() {
         return Ok(());
     }
-    out.file(&format!("nodes/{}/ports.list", topology[node].name), list, Mode::Plain)
+    out.file(&format!("nodes/{}/installer/ports.list", topology[node].name), list, Mode::Plain)
 }
 
 fn claims(topology: &Topology, instance: InstanceId) -> Vec<PortClaim> {

@@ -35,7 +35,7 @@ pub(super) fn render_list(topology: &Topology, node: NodeId, out: &mut Rendering
         return Ok(());
     }
     out.file(
-        &format!("nodes/{}/volumes.list", topology[node].name),
+        &format!("nodes/{}/installer/volumes.list", topology[node].name),
         stated + &writers + &readers,
         Mode::Plain,
     )

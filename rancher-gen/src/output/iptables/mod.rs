@@ -129,7 +129,7 @@ fn render_for_installer(
     out.template(cx, &format!("{folder}/firewall.conf"), "iptables/firewall.conf.j2", &conf)?;
     out.file(&format!("{folder}/firewall.sh"), cx.shared("iptables/firewall.sh.j2")?, Mode::Executable)?;
     out.file(
-        &format!("nodes/{name}/profile.d/rancher-gen.sh"),
+        &format!("nodes/{name}/installer/profile.d/rancher-gen.sh"),
         cx.shared("iptables/login.sh.j2")?,
         Mode::Plain,
     )?;

@@ -76,7 +76,7 @@ impl Output for Probe {
 
     fn node(&self, cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
         let probes = cx.once(|| Ok(Probes::of(cx.topology, cx.flows, cx.policy)))?;
-        let script = script_of(cx.topology, cx.flows, cx.policy, &probes, &[node]);
+        let script = script_of(cx.topology, cx.flows, &cx.reach, &probes, &[node]);
         let path = format!("nodes/{}/probe.sh", cx.topology[node].name);
         out.template(cx, &path, "probe/probe.sh.j2", &script)
     }
@@ -94,20 +94,20 @@ pub(crate) fn script(
     let flows = FlowGraph::of(topology);
     let policy = SecurityPolicy::of(topology, &flows);
     let probes = Probes::of(topology, &flows, &policy);
-    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &policy, &probes, nodes))
+    let reach = Reach::of(topology, &flows, &policy);
+    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &reach, &probes, nodes))
 }
 
 fn script_of(
     topology: &Topology,
     flows: &FlowGraph,
-    policy: &SecurityPolicy,
+    reach: &Reach<'_>,
     probes: &Probes,
     nodes: &[NodeId],
 ) -> Script {
-    let reach = topology.has_container_firewall().then(|| Reach::of(topology, flows, policy));
     let from_containers = |node: NodeId| {
-        let attempts = reach.iter().flat_map(|reach| container_attempts(topology, flows, reach, node));
-        attempts.map(|attempt| container_row(topology, &attempt)).collect()
+        let attempts = container_attempts(topology, flows, reach, node);
+        attempts.iter().map(|attempt| container_row(topology, attempt)).collect()
     };
     let node = |id: &NodeId| Node {
         name: Raw::name(&topology[*id].name),

@@ -76,7 +76,7 @@ pub(super) fn render(
         || !cx.is_plain
             && (!topology.jobs_on(node).is_empty() || can_be_held(topology, topology.instances_on(node)))
     {
-        out.file(&format!("{folder}/job.sh"), cx.shared("systemd/job.sh.j2")?, Mode::Executable)?;
+        out.file(&format!("{folder}/installer/job.sh"), cx.shared("systemd/job.sh.j2")?, Mode::Executable)?;
     }
     for instance in topology.jobs_on(node) {
         let service = &topology[topology[instance].service];

@@ -73,6 +73,11 @@ impl PendingChanges {
 pub(crate) struct InstalledPath(pub(crate) String);
 
 impl InstalledPath {
+    /// Returns the place of a file of a node's folder, as far as it goes to /etc/rancher-gen.
+    pub(crate) fn of(name: &str) -> Self {
+        Self(format!("/etc/rancher-gen/{}", name.strip_prefix("installer/").unwrap_or(name)))
+    }
+
     pub(crate) fn is_network_unit(&self) -> bool {
         self.0.contains("/rancher-gen-network@") && self.0.ends_with(".service")
     }

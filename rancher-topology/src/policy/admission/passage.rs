@@ -22,8 +22,8 @@ const SHARED_SPACE: ipnet::Ipv4Net = ipnet::Ipv4Net::new_assert(std::net::Ipv4Ad
 #[derive(Debug)]
 pub struct Gates<'t> {
     pub(super) space: Space<'t>,
-    /// A cache of merged rules, shared by members of the same groups.
-    gates: Mutex<BTreeMap<(Direction, &'t [GroupRef]), Gate>>,
+    /// A cache of merged rules, shared by members of the same groups. A borrowed key would make the lifetime invariant.
+    gates: Mutex<BTreeMap<(Direction, Vec<GroupRef>), Gate>>,
 }
 
 /// The rules of some groups in one direction, merged by peer.
@@ -255,8 +255,9 @@ impl<'t> Gates<'t> {
     pub(super) fn gate(&self, direction: Direction, member: Member) -> Gate {
         let policy = self.space.policy;
         let groups = policy.groups_of(member);
+        let key = (direction, groups.to_vec());
         let mut gates = self.gates.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = gates.get(&(direction, groups)) {
+        if let Some(known) = gates.get(&key) {
             return Arc::clone(known);
         }
         let mut peers: BTreeMap<RulePeer, Services> = BTreeMap::new();
@@ -271,7 +272,7 @@ impl<'t> Gates<'t> {
                 Let { wherever: self.space.wherever(&peers), peers, services }
             })
             .collect();
-        gates.insert((direction, groups), Arc::clone(&gate));
+        gates.insert(key, Arc::clone(&gate));
         gate
     }
 

@@ -10,7 +10,7 @@ record_data() {
     record_held_back
     forget_former_identities
     record_left_data
-    if [ -e "$HERE/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
+    if [ -e "$HERE/installer/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
     write_used_data "$lines"
     if [ -z "$lines" ] || ! has_copies; then return; fi
     while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"

@@ -17,7 +17,7 @@ announce_mode_change() {
 # Docker would create a missing folder for root. A folder that has data keeps its owner.
 create_folders() {
     local owner path name
-    if [ ! -e "$HERE/folders" ]; then return; fi
+    if [ ! -e "$HERE/installer/folders" ]; then return; fi
     while IFS=$TAB read -r owner path name; do
         if [ -e "$path" ]; then
             if [ ! -d "$path" ] || [ "$(stat -Lc %u "$path")" != 0 ] || [ "$(stat -Lc %u:%g "$path")" = "$owner" ]; then continue; fi
@@ -31,5 +31,5 @@ create_folders() {
         progress volumes
         run chown "$owner" "$path"
         mark_changed
-    done <"$HERE/folders"
+    done <"$HERE/installer/folders"
 }

@@ -55,11 +55,11 @@ give_volume() { # VOLUME
 # A held service can still be waiting for a copy of its data, which needs an empty volume. So can a job that has not had its turn.
 give_volumes() { # [CONTAINER]: only those of this one
     local volume name seen=' '
-    if [ ! -e "$HERE/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
+    if [ ! -e "$HERE/installer/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
     while IFS=$TAB read -r volume name _; do
         if [ "$name" != "${1-$name}" ] || [[ $seen == *" $volume "* ]]; then continue; fi
         if [ "$#" = 0 ] && { is_held "$name" || [ "$(job_field "$name" 3)" = once ]; }; then continue; fi
         give_volume "$volume" </dev/null
         seen+="$volume "
-    done <"$HERE/volumes.list"
+    done <"$HERE/installer/volumes.list"
 }

@@ -29,7 +29,7 @@ has_other_authority() { # NAME SECRET
 
 certificates_are_valid() {
     local name secret owner names link problem problems=''
-    if [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ ! -e "$HERE/installer/certificates.list" ]; then return; fi
     while IFS=$TAB read -r name secret owner names link; do
         if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
             die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"
@@ -70,7 +70,7 @@ write_certificate() { # NAME SECRET OWNER LINK
 # The digest is written last, so that the next run finishes an interrupted one.
 install_certificates() {
     local name secret owner names link folder sum
-    if [ ! -e "$HERE/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
+    if [ ! -e "$HERE/installer/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
     if [ -z "$HELD$ONLY_JOB" ]; then remove_certificates "$(certificate_list | cut -f1,5)"; fi
     while IFS=$TAB read -r name secret owner names link; do
         if leaves_alone "$name"; then continue; fi

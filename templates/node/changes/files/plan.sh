@@ -7,8 +7,11 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/passwords/*/* "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/{compose*.yaml,backup.sh,backups/*/*,disk.sh,kubernetes.conf,start.*.sh,passwords/*/*,prepare.*.sh,secrets.env.example,iptables/*}; do
         goes "$source" "$ETC/${source#"$HERE"/}"
+    done
+    for source in "$HERE"/installer/{assets.sh,containers.sh,guard.sh,health.sh,job.sh,"$DEFINITIONS",{assets,guarded,networks}.list,second-ports/*}; do
+        goes "$source" "$ETC/${source#"$HERE"/installer/}"
     done
     for name in $SETS; do
         source=$HERE/iptables/$name.ipset
@@ -28,8 +31,8 @@ files() {
         goes "$source" "$UNITS/$name"
     done
     for name in server.conf agent.conf secrets.conf.example; do goes "$HERE/rancher/$name" "$RANCHER/$name"; done
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
+    if [ -e "$HERE/installer/files.list" ]; then
+        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/installer/files.list"
     fi
     process_files
     alert_files
@@ -39,7 +42,7 @@ files() {
     goes "$HERE/apt.conf" "$APT_SETTINGS"
     goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
-    goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
+    goes "$HERE/installer/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
     if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
 }
 

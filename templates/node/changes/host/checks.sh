@@ -80,7 +80,7 @@ needed() {
     if [ -n "$DRY" ] && { lacks_packages || lacks_kernel_modules; }; then return; fi
     processes_can_start
     sysctls_exist
-    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/health.sh"; then
+    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/installer/health.sh"; then
         die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
     fi
     # Without Docker, this is a dry run.
@@ -106,7 +106,7 @@ find_absent_files() {
         done
     done
     # Docker would make a folder of that name, and the container would fail.
-    if [ -e "$HERE/mounted" ]; then
+    if [ -e "$HERE/installer/mounted" ]; then
         while IFS=$TAB read -r path name; do
             is_wanted "$name" || continue
             if [ ! -e "$ROOT$path" ]; then
@@ -114,7 +114,7 @@ find_absent_files() {
             elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
                 absent+=("$path (now an empty folder, which Docker made: rmdir it first)")
             fi
-        done <"$HERE/mounted"
+        done <"$HERE/installer/mounted"
     fi
     find_distinct ${absent[@]+"${absent[@]}"}
     ABSENT_FILES=$DISTINCT

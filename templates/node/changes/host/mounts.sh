@@ -8,7 +8,7 @@ written_paths() {
         IFS=: read -r _ _ kind source <<<"$row"
         if [ "$kind" != read-only ]; then echo "$source"; fi
     done
-    cut -f2 "$HERE/data" 2>/dev/null
+    cut -f2 "$HERE/installer/data" 2>/dev/null
     certificate_list | cut -f5
 }
 

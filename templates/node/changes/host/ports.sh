@@ -27,7 +27,7 @@ find_new_port_claims() {
         # A helper of a running service can hold its port.
         if is_kept_port "$line" && is_running_here "$name"; then continue; fi
         claims+=${claims:+$'\n'}$line
-    done <"$HERE/ports.list"
+    done <"$HERE/installer/ports.list"
 }
 
 addresses_collide() { # OURS THEIRS
@@ -90,7 +90,7 @@ port_conflicts() { # CLAIMS
 # Comes after `check_neighbours`, which has read the containers of a node that needs Docker.
 check_ports() {
     local claims conflicts line
-    if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
+    if ! live || [ ! -e "$HERE/installer/ports.list" ]; then return; fi
     find_new_port_claims
     if [ -z "$claims" ]; then return; fi
     if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi

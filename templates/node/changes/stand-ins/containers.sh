@@ -54,7 +54,7 @@ stand_in_runs() { # CONTAINER
 stand_in_is_well() { # CONTAINER SECONDS that it has to have run
     stand_in_runs "$1"
     find_stand_in_folder "$1"
-    ETC=$HERE HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
+    ETC=$HERE/installer HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
 }
 
 # Returns early if it ends.

@@ -22,7 +22,7 @@ start_successor() { # CONTAINER
         report_row downgrades "$1" "$reason" "$message"
         return 1
     fi
-    if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
+    if [ -e "$HERE/installer/assets.list" ]; then start=(bash "$HERE/installer/assets.sh" start "$1"); fi
     change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
 }
 
@@ -54,9 +54,9 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
 create_new_networks() {
     local unit=$HERE/systemd/$NETWORK told options
     if [ ! -e "$HERE/iptables/traffic.list" ] || cmp -s "$unit" "$UNITS/$NETWORK"; then return; fi
-    change_quietly bash "$HERE/guard.sh" networks
+    change_quietly bash "$HERE/installer/guard.sh" networks
     while read -ra options; do
-        change_quietly bash "$HERE/containers.sh" create-network "${options[@]}" # never empty
+        change_quietly bash "$HERE/installer/containers.sh" create-network "${options[@]}" # never empty
     done < <(sed -n 's/^ExecStart=.* create-network //p' "$unit")
 }
 

@@ -1023,9 +1023,16 @@ read_compose_file() { # FILE
 # By the path of a compose file: its text, and the digest of that text. So each version of a file is hashed once.
 declare -A HASHED_TEXT=() HASH_OF=()
 
+# Sets DEFINITIONS_FILE, and fails if there is none. The installed table is beside the compose files.
+find_definitions_file() { # FOLDER
+    DEFINITIONS_FILE=$1/$DEFINITIONS
+    if [ "$1" = "$HERE" ]; then DEFINITIONS_FILE=$HERE/installer/$DEFINITIONS; fi
+    [ -f "$DEFINITIONS_FILE" ]
+}
+
 table_describes() { # COMPOSE-FILE
-    local text table=${1%/*}/$DEFINITIONS
-    [ -f "$table" ] || return 1
+    local text
+    find_definitions_file "${1%/*}" || return 1
     read_file "$1"
     text=$FILE_TEXT
     if [ "${HASHED_TEXT[$1]-unknown}" != "$text" ]; then
@@ -1033,7 +1040,7 @@ table_describes() { # COMPOSE-FILE
         find_digest <(printf %s "$FILE_TEXT")
         HASHED_TEXT[$1]=$text HASH_OF[$1]=$DIGEST
     fi
-    file_has_line "$table" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
+    file_has_line "$DEFINITIONS_FILE" "${1##*/}${TAB}digest$TAB${HASH_OF[$1]}"
 }
 
 has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
@@ -1046,10 +1053,10 @@ has_same_definitions() { # COMPOSE-FILE COMPOSE-FILE
 
 add_table_values() { # FOLDER FILE KIND: appends to DEFINED
     local file kind value
-    if [ ! -f "$1/$DEFINITIONS" ]; then return; fi
+    find_definitions_file "$1" || return 0
     while IFS=$TAB read -r file kind value; do
         if [[ $file == "$2" && $kind == "$3" ]]; then DEFINED+=$value$'\n'; fi
-    done <"$1/$DEFINITIONS"
+    done <"$DEFINITIONS_FILE"
 }
 
 # For a file that no table describes. This relies on the layout of the built-in template, and can also print words that are no mounts.
@@ -1088,17 +1095,17 @@ FOLDER_JOBS=''
 read_jobs() {
     local name
     FOLDER_JOBS=''
-    if [ ! -e "$HERE/jobs.list" ]; then return; fi
-    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/jobs.list"
+    if [ ! -e "$HERE/installer/jobs.list" ]; then return; fi
+    while IFS=$TAB read -r name _; do FOLDER_JOBS+=${FOLDER_JOBS:+$'\n'}$name; done <"$HERE/installer/jobs.list"
 }
 
-has_waits() { [ -e "$HERE/waits.list" ]; }
+has_waits() { [ -e "$HERE/installer/waits.list" ]; }
 
 # A line for each service or job that waits for a job: its name, and the name, the version and a node of the awaited job.
-wait_list() { [ ! -e "$HERE/waits.list" ] || cat "$HERE/waits.list"; }
+wait_list() { [ ! -e "$HERE/installer/waits.list" ] || cat "$HERE/installer/waits.list"; }
 
 job_field() { # JOB NUMBER
-    [ ! -e "$HERE/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/jobs.list"
+    [ ! -e "$HERE/installer/jobs.list" ] || awk -F"$TAB" -v name="$1" -v at="$2" '$1 == name { print $at }' "$HERE/installer/jobs.list"
 }
 
 job_unit() { echo "rancher-gen-job@$1.service"; }
@@ -1119,7 +1126,7 @@ read_installed_jobs() {
 }
 
 # A line for each server on this node: the job, the container or process, `any` or `outside` for the addresses that count, and the ports.
-job_server_list() { [ ! -e "$HERE/job-servers.list" ] || cat "$HERE/job-servers.list"; }
+job_server_list() { [ ! -e "$HERE/installer/job-servers.list" ] || cat "$HERE/installer/job-servers.list"; }
 
 # Succeeds if no other service uses a file.
 belongs_to() { # SERVICE TARGET
@@ -1153,11 +1160,11 @@ installed_setting() ( # NAME: its values in the installed kubernetes.conf, a lin
 # --- the other rendered lists ----------------------------------------------------------------------------------------
 # Owns their reading.
 
-certificate_list() { [ ! -e "$HERE/certificates.list" ] || cat "$HERE/certificates.list"; }
+certificate_list() { [ ! -e "$HERE/installer/certificates.list" ] || cat "$HERE/installer/certificates.list"; }
 
 # Prints a line for each mount of a volume, the writers first: the volume, the container, the writer, and the entry of `volumes`.
 # The writer is `owner=` with the ids of `volume-owner`, `user=` with the value of `user` if there is one, or `none`.
-mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/volumes.list"; } # VOLUME
+mounts_of_volume() { awk -F"$TAB" -v volume="$1" '$1 == volume' "$HERE/installer/volumes.list"; } # VOLUME
 
 # guard.sh describes the list.
 need_for() { # SERVICE FOLDER
@@ -1225,8 +1232,8 @@ read_settings() {
 
 read_file_modes() {
     local name mode owner path
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/files.list"
+    if [ -e "$HERE/installer/files.list" ]; then
+        while IFS=$TAB read -r mode owner path; do MODES_OF[$path]=$mode OWNERS_OF[$path]=$owner; done <"$HERE/installer/files.list"
     fi
     for name in $PROCESSES; do
         find_process_setting "$HERE" "$name" file
@@ -1383,16 +1390,16 @@ sites_in_maintenance() { if is_process haproxy; then process_setting "$ETC" hapr
 
 # Sets FIRST_PORT and PORT_USAGE. It fails unless the installed firewall and proxy know the port as this folder does.
 read_second_port() { # PORT
-    read_file "$HERE/second-ports/$1"
+    read_file "$HERE/installer/second-ports/$1"
     read -r FIRST_PORT PORT_USAGE <<<"$FILE_TEXT"
     file_has_line "$ETC/second-ports/$1" "$FILE_TEXT"
 }
 
-ports_alternate() { file_has_line "$HERE/second-ports/$2" "$1 alternates"; } # FIRST SECOND
+ports_alternate() { file_has_line "$HERE/installer/second-ports/$2" "$1 alternates"; } # FIRST SECOND
 
 report_second_ports() {
     local file
-    for file in "$HERE"/second-ports/*; do
+    for file in "$HERE"/installer/second-ports/*; do
         if [ -e "$file" ]; then report_item second-ports "${file##*/}"; fi
     done
 }
@@ -3436,7 +3443,7 @@ held_back() { sort -u -k1,1 "$HELD_BACK"; }
 write_held_back() { # LINES
     if [ -z "$1" ]; then change rm -f "$HELD_BACK" "$EXPECTED" && return; fi
     put_setting "$HELD_BACK" "$1"
-    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/data" | grep -xFf "$EXPECTED")"
+    put_setting "$EXPECTED" "$(awk -F"$TAB" 'NR == FNR { held[$2]; next } $1 in held { print $2 }' "$HELD_BACK" "$HERE/installer/data" | grep -xFf "$EXPECTED")"
 }
 
 # --- fences ----------------------------------------------------------------------------------------------------------
@@ -3520,6 +3527,8 @@ copy_this_folder() { # TO healthy|first
     { [ ! -e "$1" ] || rm -rf "$1"; } && cp -a "$HERE" "$1" && chown -R root:root "$1" || return
     # These belong to one deployment.
     rm -f "$1/pins" "$1/salt"
+    # The installers of all versions read this record.
+    [ ! -e "$1/installer/ports.list" ] || cp "$1/installer/ports.list" "$1/" || return
     for name in $SETS; do
         [ -e "$1/iptables/$name.ipset" ] || cp "$HERE/../../cluster/iptables/$name.ipset" "$1/iptables/" || return
     done
@@ -4158,15 +4167,16 @@ drop_invalid_addresses() {
 # A kept installer without --checksum knows no fence. It would start a service on data that has moved, or hand the node back.
 renew_kept_installer() {
     if [ ! -e "$KEPT_INSTALLER" ] || grep -qe --checksum "$KEPT_INSTALLER"; then return; fi
-    copy_whole "$HERE/install.sh" "$KEPT_INSTALLER" || cannot_write "$KEPT_INSTALLER"
+    # That folder has the installer's files at its top.
+    { ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
 }
 
 # The kept folder had no ports.list. Where a service chooses its own address, a helper of it can hold the port, so these count as kept.
 add_kept_ports() {
     local lines
     if [ ! -e "$KEPT_FOLDER" ] || [ -e "$KEPT_PORTS" ]; then return; fi
-    if [ ! -e "$HERE/ports.list" ]; then IS_POSTPONED=yes && return; fi
-    if lines=$(grep -s ' unknown$' "$HERE/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
+    if [ ! -e "$HERE/installer/ports.list" ]; then IS_POSTPONED=yes && return; fi
+    if lines=$(grep -s ' unknown$' "$HERE/installer/ports.list"); then convert_record KEPT_PORTS 022 "$lines"; fi
 }
 
 # `history` had only the line of JSON. Its topologies cannot match, because their quotes are escaped.
@@ -4479,7 +4489,7 @@ declare -A REPLACED_VALUES=()
 load_secrets() {
     local at name own=0
     local -A is_given=() earlier=()
-    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ -z "${SECRETS[*]-}" ] && [ ! -s "$NEW_SECRETS" ] && [ ! -e "$HERE/installer/certificates.list" ]; then return; fi
     if [ -e "$SECRETS_FILE" ]; then read_secrets "$SECRETS_FILE" && own=${#ENTRY_NAMES[@]}; fi
     for name in "${!SECRET_VALUES[@]}"; do earlier[$name]=${SECRET_VALUES[$name]}; done
     for name in $RESTORED_SECRETS; do
@@ -4648,11 +4658,11 @@ forget_stand_in() { # CONTAINER
 
 copy_stand_in_files() { # CONTAINER
     local folder=$STAND_INS/$1 mode owner path
-    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/stand-ins/$1"/* "$folder" || return
+    mkdir -p "$STAND_INS" && mkdir -m 700 "$folder" && cp "$HERE/installer/stand-ins/$1"/* "$folder" || return
     printf %s "$MERGED_SECRETS" >"$folder/secrets.env" || return
     while IFS=$TAB read -r mode owner path; do
         install -D -m "$mode" "$HERE/$path" "$folder$ETC/$path" && chown "$(numeric_owner "$owner")" "$folder$ETC/$path" || return
-    done < <(grep -sF "${TAB}files/$1/" "$HERE/files.list")
+    done < <(grep -sF "${TAB}files/$1/" "$HERE/installer/files.list")
 }
 
 # --- the way back from a take-over -----------------------------------------------------------------------------------
@@ -5211,7 +5221,7 @@ list_data() { # [LINES of `unfinished_moves`, if the caller has them]
 # Prints the data that the installed version uses and this folder does not.
 leaving_data() {
     local name
-    used_folders | grep -vxF -- "$(cat "$HERE/data" 2>/dev/null)"
+    used_folders | grep -vxF -- "$(cat "$HERE/installer/data" 2>/dev/null)"
     for name in $INSTALLED_CONTAINERS; do
         case " ${CONTAINERS[*]-} " in *" $name "*) ;; *) anonymous_data "$name" ;; esac
     done
@@ -5230,8 +5240,8 @@ holds_service() { # SERVICE
 # Prints the data of the services that this run starts. A held service can still be waiting for its copy.
 starting_data() {
     local line
-    if [ ! -e "$HERE/data" ]; then return; fi
-    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/data"
+    if [ ! -e "$HERE/installer/data" ]; then return; fi
+    while IFS= read -r line; do holds_service "${line%%"$TAB"*}" || echo "$line"; done <"$HERE/installer/data"
 }
 
 held_data() {
@@ -5300,21 +5310,21 @@ report_lost_data() {
 
 report_empty_data() {
     local folder
-    if [ ! -e "$HERE/data" ]; then return; fi
+    if [ ! -e "$HERE/installer/data" ]; then return; fi
     while IFS= read -r folder; do
         if has_no_data "$folder"; then report_text empty-data "$folder"; fi
-    done < <(cut -f2 "$HERE/data" | sort -u)
+    done < <(cut -f2 "$HERE/installer/data" | sort -u)
 }
 
 # Prints NAME<tab>SERVICE for each container, process or job that waits for the data of a service.
 waits_for_data() {
     local service folder path
-    if ! live || ! expects_data || [ ! -e "$HERE/needs.list" ]; then return; fi
+    if ! live || ! expects_data || [ ! -e "$HERE/installer/needs.list" ]; then return; fi
     while IFS=$TAB read -r service folder; do
         if is_left "$service" || ! is_expected "$folder"; then continue; fi
         if path=$(path_if_known "$folder") && ! is_empty "$path"; then continue; fi
-        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/needs.list"
-    done <"$HERE/data" | sort -u
+        awk -F"$TAB" -v service="$service" '$2 == service' "$HERE/installer/needs.list"
+    done <"$HERE/installer/data" | sort -u
 }
 
 # Prints a service whose missing data keeps a job or one of its servers from starting.
@@ -7690,10 +7700,10 @@ check_memory_kills() {
 report_memory_for_stand_ins() {
     local name
     for name in $INSTALLED_CONTAINERS; do
-        [[ -e $HERE/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
+        [[ -e $HERE/installer/stand-ins/$name && -n ${FACTS[$name]-} ]] || continue
         if facts_of "$name" && find_used_memory "${FACT[pid]}"; then report_item used-memory "[\"$name\",$KIBIBYTES]"; fi
     done
-    if [ -d "$HERE/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
+    if [ -d "$HERE/installer/stand-ins" ] && find_kibibytes MemAvailable "$MEMORY_INFO"; then report available-memory "$KIBIBYTES"; fi
 }
 
 # --- the tunnel to the other nodes -----------------------------------------------------------------------------------
@@ -7801,7 +7811,7 @@ report_stand_ins() {
         problem update "$name" "the update of $name has not finished: $role"
     done
     for name in "${!FACTS[@]}"; do
-        if [ -e "$HERE/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
+        if [ -e "$HERE/installer/stand-ins/$name" ] && has_anonymous_volume "$name"; then report_text with-anonymous-volumes "$name"; fi
     done
 }
 
@@ -8338,25 +8348,25 @@ end_upgrades() {
 # An image that is still missing gets its assets from the unit, which pulls it.
 add_assets() { # add|stand-in CONTAINER
     local image told
-    if [ ! -e "$HERE/assets.list" ] || ! has_line "$(cut -f1 "$HERE/assets.list")" "$2"; then return 0; fi
+    if [ ! -e "$HERE/installer/assets.list" ] || ! has_line "$(cut -f1 "$HERE/installer/assets.list")" "$2"; then return 0; fi
     image=$(next_image_of "$2") || return 0
     progress assets "$2"
-    waiting_for "the assets of $2" '' change_quietly bash "$HERE/assets.sh" "$1" "$2" "$image" ||
+    waiting_for "the assets of $2" '' change_quietly bash "$HERE/installer/assets.sh" "$1" "$2" "$image" ||
         die "no service was changed, because $told"
 }
 
 # A deployment does this on all nodes before it replaces a container, so each replica can answer for the pages of the others.
 provide_assets() {
     local name
-    if [ ! -e "$HERE/assets.list" ] || ! live || [ -n "$DRY" ] || ! engine_answers; then return 0; fi
-    while read -r name; do add_assets add "$name" </dev/null; done < <(cut -f1 "$HERE/assets.list" | uniq)
+    if [ ! -e "$HERE/installer/assets.list" ] || ! live || [ -n "$DRY" ] || ! engine_answers; then return 0; fi
+    while read -r name; do add_assets add "$name" </dev/null; done < <(cut -f1 "$HERE/installer/assets.list" | uniq)
 }
 
 # Comes after the stand-ins have ended. A held container still has the mounts of the earlier version.
 remove_old_assets() {
     if ! has_assets || [ -n "$HELD" ] || [ -n "$STILL" ]; then return; fi
-    if [ -e "$HERE/assets.list" ]; then
-        change bash "$HERE/assets.sh" prune || say "  note: the old assets cannot be removed"
+    if [ -e "$HERE/installer/assets.list" ]; then
+        change bash "$HERE/installer/assets.sh" prune || say "  note: the old assets cannot be removed"
     else
         forget_assets
     fi
@@ -9236,7 +9246,7 @@ record_data() {
     record_held_back
     forget_former_identities
     record_left_data
-    if [ -e "$HERE/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
+    if [ -e "$HERE/installer/data" ] || [ -n "$HELD" ]; then lines=$(starting_data && held_data); fi
     write_used_data "$lines"
     if [ -z "$lines" ] || ! has_copies; then return; fi
     while IFS=$TAB read -r _ folder; do record_copy "$folder"; done <<<"$lines"
@@ -9378,7 +9388,7 @@ announce_mode_change() {
 # Docker would create a missing folder for root. A folder that has data keeps its owner.
 create_folders() {
     local owner path name
-    if [ ! -e "$HERE/folders" ]; then return; fi
+    if [ ! -e "$HERE/installer/folders" ]; then return; fi
     while IFS=$TAB read -r owner path name; do
         if [ -e "$path" ]; then
             if [ ! -d "$path" ] || [ "$(stat -Lc %u "$path")" != 0 ] || [ "$(stat -Lc %u:%g "$path")" = "$owner" ]; then continue; fi
@@ -9392,7 +9402,7 @@ create_folders() {
         progress volumes
         run chown "$owner" "$path"
         mark_changed
-    done <"$HERE/folders"
+    done <"$HERE/installer/folders"
 }
 
 # --- data that is gone -----------------------------------------------------------------------------------------------
@@ -9538,13 +9548,13 @@ give_volume() { # VOLUME
 # A held service can still be waiting for a copy of its data, which needs an empty volume. So can a job that has not had its turn.
 give_volumes() { # [CONTAINER]: only those of this one
     local volume name seen=' '
-    if [ ! -e "$HERE/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
+    if [ ! -e "$HERE/installer/volumes.list" ] || docker_is_stopped || ! engine_answers; then return; fi
     while IFS=$TAB read -r volume name _; do
         if [ "$name" != "${1-$name}" ] || [[ $seen == *" $volume "* ]]; then continue; fi
         if [ "$#" = 0 ] && { is_held "$name" || [ "$(job_field "$name" 3)" = once ]; }; then continue; fi
         give_volume "$volume" </dev/null
         seen+="$volume "
-    done <"$HERE/volumes.list"
+    done <"$HERE/installer/volumes.list"
 }
 
 # --- TLS certificates ------------------------------------------------------------------------------------------------
@@ -9578,7 +9588,7 @@ has_other_authority() { # NAME SECRET
 
 certificates_are_valid() {
     local name secret owner names link problem problems=''
-    if [ ! -e "$HERE/certificates.list" ]; then return; fi
+    if [ ! -e "$HERE/installer/certificates.list" ]; then return; fi
     while IFS=$TAB read -r name secret owner names link; do
         if { [ -e "$link" ] || [ -L "$link" ]; } && [[ $(readlink "$link") != "$CERTIFICATES"/* ]]; then
             die "$link exists already, and nothing was changed. Move it away, or give the certificate of $name another \`folder\`"
@@ -9619,7 +9629,7 @@ write_certificate() { # NAME SECRET OWNER LINK
 # The digest is written last, so that the next run finishes an interrupted one.
 install_certificates() {
     local name secret owner names link folder sum
-    if [ ! -e "$HERE/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
+    if [ ! -e "$HERE/installer/certificates.list" ] && [ ! -d "$CERTIFICATES" ]; then return; fi
     if [ -z "$HELD$ONLY_JOB" ]; then remove_certificates "$(certificate_list | cut -f1,5)"; fi
     while IFS=$TAB read -r name secret owner names link; do
         if leaves_alone "$name"; then continue; fi
@@ -9767,8 +9777,11 @@ goes() { # SOURCE TARGET
 
 files() {
     local source name
-    for source in "$HERE"/compose*.yaml "$HERE/$DEFINITIONS" "$HERE"/assets.{sh,list} "$HERE"/backup.sh "$HERE"/backups/*/* "$HERE"/containers.sh "$HERE"/disk.sh "$HERE"/guard.sh "$HERE"/{guarded,networks}.list "$HERE"/health.sh "$HERE"/job.sh "$HERE"/kubernetes.conf "$HERE"/start.*.sh "$HERE"/passwords/*/* "$HERE"/prepare.*.sh "$HERE"/second-ports/* "$HERE"/secrets.env.example "$HERE"/iptables/*; do
+    for source in "$HERE"/{compose*.yaml,backup.sh,backups/*/*,disk.sh,kubernetes.conf,start.*.sh,passwords/*/*,prepare.*.sh,secrets.env.example,iptables/*}; do
         goes "$source" "$ETC/${source#"$HERE"/}"
+    done
+    for source in "$HERE"/installer/{assets.sh,containers.sh,guard.sh,health.sh,job.sh,"$DEFINITIONS",{assets,guarded,networks}.list,second-ports/*}; do
+        goes "$source" "$ETC/${source#"$HERE"/installer/}"
     done
     for name in $SETS; do
         source=$HERE/iptables/$name.ipset
@@ -9788,8 +9801,8 @@ files() {
         goes "$source" "$UNITS/$name"
     done
     for name in server.conf agent.conf secrets.conf.example; do goes "$HERE/rancher/$name" "$RANCHER/$name"; done
-    if [ -e "$HERE/files.list" ]; then
-        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/files.list"
+    if [ -e "$HERE/installer/files.list" ]; then
+        while IFS=$TAB read -r _ _ name; do goes "$HERE/$name" "$ETC/$name"; done <"$HERE/installer/files.list"
     fi
     process_files
     alert_files
@@ -9799,7 +9812,7 @@ files() {
     goes "$HERE/apt.conf" "$APT_SETTINGS"
     goes "$HERE/needrestart.conf" /etc/needrestart/conf.d/rancher-gen.conf
     # It tells people at their login that the firewall waits for them.
-    goes "$HERE/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
+    goes "$HERE/installer/profile.d/rancher-gen.sh" /etc/profile.d/rancher-gen.sh
     if [ -e "$HERE/docker/daemon.json" ]; then engine_settings || exit 1; fi
 }
 
@@ -10170,7 +10183,7 @@ needed() {
     if [ -n "$DRY" ] && { lacks_packages || lacks_kernel_modules; }; then return; fi
     processes_can_start
     sysctls_exist
-    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/health.sh"; then
+    if ! command -v openssl >/dev/null && grep -qs 'openssl s_client' "$HERE/installer/health.sh"; then
         die "a health check with TLS needs OpenSSL, and no service was changed. Install the package openssl, then run this again"
     fi
     # Without Docker, this is a dry run.
@@ -10196,7 +10209,7 @@ find_absent_files() {
         done
     done
     # Docker would make a folder of that name, and the container would fail.
-    if [ -e "$HERE/mounted" ]; then
+    if [ -e "$HERE/installer/mounted" ]; then
         while IFS=$TAB read -r path name; do
             is_wanted "$name" || continue
             if [ ! -e "$ROOT$path" ]; then
@@ -10204,7 +10217,7 @@ find_absent_files() {
             elif [ -d "$ROOT$path" ] && [ -z "$(ls -A "$ROOT$path")" ]; then
                 absent+=("$path (now an empty folder, which Docker made: rmdir it first)")
             fi
-        done <"$HERE/mounted"
+        done <"$HERE/installer/mounted"
     fi
     find_distinct ${absent[@]+"${absent[@]}"}
     ABSENT_FILES=$DISTINCT
@@ -10469,7 +10482,7 @@ written_paths() {
         IFS=: read -r _ _ kind source <<<"$row"
         if [ "$kind" != read-only ]; then echo "$source"; fi
     done
-    cut -f2 "$HERE/data" 2>/dev/null
+    cut -f2 "$HERE/installer/data" 2>/dev/null
     certificate_list | cut -f5
 }
 
@@ -10674,7 +10687,7 @@ find_new_port_claims() {
         # A helper of a running service can hold its port.
         if is_kept_port "$line" && is_running_here "$name"; then continue; fi
         claims+=${claims:+$'\n'}$line
-    done <"$HERE/ports.list"
+    done <"$HERE/installer/ports.list"
 }
 
 addresses_collide() { # OURS THEIRS
@@ -10737,7 +10750,7 @@ port_conflicts() { # CLAIMS
 # Comes after `check_neighbours`, which has read the containers of a node that needs Docker.
 check_ports() {
     local claims conflicts line
-    if ! live || [ ! -e "$HERE/ports.list" ]; then return; fi
+    if ! live || [ ! -e "$HERE/installer/ports.list" ]; then return; fi
     find_new_port_claims
     if [ -z "$claims" ]; then return; fi
     if [ -z "$COMPOSE" ] && command -v docker >/dev/null 2>&1 && ! docker_is_stopped; then read_containers; fi
@@ -12115,7 +12128,7 @@ processes_can_start() {
         done < <(
             process_setting "$HERE" "$name" user
             process_setting "$HERE" "$name" file | cut -f2
-            if [ -e "$HERE/certificates.list" ]; then awk -F"$TAB" -v name="$name" '$1 == name { print $3 }' "$HERE/certificates.list"; fi
+            if [ -e "$HERE/installer/certificates.list" ]; then awk -F"$TAB" -v name="$name" '$1 == name { print $3 }' "$HERE/installer/certificates.list"; fi
         )
         find_process_setting "$HERE" "$name" unit
         unit=$PROCESS_SETTING
@@ -12725,7 +12738,7 @@ stand_in_runs() { # CONTAINER
 stand_in_is_well() { # CONTAINER SECONDS that it has to have run
     stand_in_runs "$1"
     find_stand_in_folder "$1"
-    ETC=$HERE HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
+    ETC=$HERE/installer HOLDER='' STEADY=$2 RANCHER_GEN_SECRETS=$STAND_IN_FOLDER/secrets.env looked_well "$STAND_IN$1" && [ "${FACT[running]}" = true ]
 }
 
 # Returns early if it ends.
@@ -12878,7 +12891,7 @@ start_successor() { # CONTAINER
         report_row downgrades "$1" "$reason" "$message"
         return 1
     fi
-    if [ -e "$HERE/assets.list" ]; then start=(bash "$HERE/assets.sh" start "$1"); fi
+    if [ -e "$HERE/installer/assets.list" ]; then start=(bash "$HERE/installer/assets.sh" start "$1"); fi
     change_quietly "${start[@]}" || give_up_stand_in "$1" "cannot start: $(tail -n3 <<<"$told" | without_secrets)" # never empty
 }
 
@@ -12910,9 +12923,9 @@ create_draft() { # CONTAINER: sets `image` and `hashes`, or `reason`
 create_new_networks() {
     local unit=$HERE/systemd/$NETWORK told options
     if [ ! -e "$HERE/iptables/traffic.list" ] || cmp -s "$unit" "$UNITS/$NETWORK"; then return; fi
-    change_quietly bash "$HERE/guard.sh" networks
+    change_quietly bash "$HERE/installer/guard.sh" networks
     while read -ra options; do
-        change_quietly bash "$HERE/containers.sh" create-network "${options[@]}" # never empty
+        change_quietly bash "$HERE/installer/containers.sh" create-network "${options[@]}" # never empty
     done < <(sed -n 's/^ExecStart=.* create-network //p' "$unit")
 }
 
@@ -13354,7 +13367,7 @@ restore_files() { # NAMES with commas
             healthy=$(kept_file "$path")
             if [ ! -e "$healthy" ] || [ ! -e "$ETC/$path" ] || cmp -s "$healthy" "$ETC/$path"; then continue; fi
             staged+=("$healthy$TAB$ETC/$path") lines+=("$(digest "$healthy")  $ETC/$path")
-        done < <(grep -sF "${TAB}files/$name/" "$HERE/files.list")
+        done < <(grep -sF "${TAB}files/$name/" "$HERE/installer/files.list")
     done
     if [ -z "${staged[*]-}" ]; then return; fi
     read_list
@@ -13368,8 +13381,8 @@ restore_files() { # NAMES with commas
 # Without a deployment, this node runs its own jobs first. Each part is a subshell, because it makes a plan of its own.
 run_due_jobs() {
     local name job node
-    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/job.sh" ]; then return; fi
-    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/waits.list" ]; then return; fi
+    if [ -n "$BEFORE_JOBS" ] || ! live || [ ! -e "$HERE/installer/job.sh" ]; then return; fi
+    if [ -z "$FOLDER_JOBS" ] && [ ! -s "$HERE/installer/waits.list" ]; then return; fi
     if [ -n "$DRY" ]; then
         if [ -n "$JOB_OPTION" ]; then return; fi
         for name in $(due_jobs); do say "$NODE: run the job $name" && report_text due-jobs "$name"; done
@@ -14110,7 +14123,7 @@ status_all() {
 # Owns the order of the steps with which a stand-in gets the clients.
 
 check_starts_first() { # CONTAINER
-    if ! live || [[ $1 == */* || ! -e $HERE/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
+    if ! live || [[ $1 == */* || ! -e $HERE/installer/stand-ins/$1/settings ]]; then die "--$ACTION needs the running host, and a container with \`update: start-first\`"; fi
 }
 
 start_stand_in() { # CONTAINER

@@ -1,1 +1,0 @@
-../mgmt-host-1/guard.sh

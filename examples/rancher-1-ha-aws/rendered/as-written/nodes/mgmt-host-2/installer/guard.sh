@@ -1,0 +1,1 @@
+../../mgmt-host-1/installer/guard.sh

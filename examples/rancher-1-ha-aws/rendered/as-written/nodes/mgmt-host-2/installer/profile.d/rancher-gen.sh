@@ -1,0 +1,1 @@
+../../../mgmt-host-1/installer/profile.d/rancher-gen.sh

@@ -1,1 +1,0 @@
-../../../as-written/nodes/mgmt-host-1/containers.sh

@@ -1,0 +1,1 @@
+../../../../as-written/nodes/mgmt-host-1/installer/health.sh

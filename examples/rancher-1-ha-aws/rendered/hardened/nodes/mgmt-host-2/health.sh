@@ -1,1 +1,0 @@
-../../../as-written/nodes/mgmt-host-2/health.sh

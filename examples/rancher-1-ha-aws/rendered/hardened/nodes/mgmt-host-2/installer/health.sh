@@ -1,0 +1,1 @@
+../../../../as-written/nodes/mgmt-host-2/installer/health.sh

@@ -1,1 +1,0 @@
-../../../as-written/nodes/mgmt-host-3/health.sh

@@ -1,0 +1,1 @@
+../../../../as-written/nodes/mgmt-host-3/installer/health.sh

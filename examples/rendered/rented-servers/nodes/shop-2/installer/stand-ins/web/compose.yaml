@@ -1,0 +1,1 @@
+../../../../shop-1/installer/stand-ins/web/compose.yaml

@@ -1,1 +1,0 @@
-../../../shop-1/stand-ins/web/compose.yaml

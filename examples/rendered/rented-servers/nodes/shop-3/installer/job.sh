@@ -1,0 +1,1 @@
+../../../../../rancher-1-ha-aws/rendered/as-written/nodes/mgmt-host-1/installer/job.sh

@@ -1,1 +1,0 @@
-../chat-1/assets.sh

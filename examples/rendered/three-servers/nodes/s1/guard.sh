@@ -1,1 +1,0 @@
-../../../../rancher-1-ha-aws/rendered/as-written/nodes/mgmt-host-1/guard.sh

@@ -1,0 +1,1 @@
+../../../../s1/installer/stand-ins/web/compose.yaml

@@ -1,1 +1,0 @@
-../../../s1/stand-ins/web/compose.yaml
