@@ -275,8 +275,9 @@ impl Templates {
         let Some(templates) = protections::of(name).next().map(|first| first.templates) else {
             return Ok(result);
         };
-        let files = templates.iter().filter_map(|template| self.user_files.get(*template));
-        let files: Vec<String> = files.map(|path| path.display().to_string()).collect();
+        let is_part = |file: &str| templates.iter().any(|template| file.starts_with(template));
+        let files = self.user_files.iter().filter(|(file, _)| is_part(file));
+        let files: Vec<String> = files.map(|(_, path)| path.display().to_string()).collect();
         if files.is_empty() {
             return Ok(result);
         }

@@ -203,7 +203,7 @@ save() {
     local printed problem=''
     [ ! -e "$WORK/restoring" ] || die "a restore of $SERVICE has not finished, so its data is not saved"
     if is_other_machine; then die "$DIFFERENCE, so it can be a copy, and its data is not saved. \`rancher-gen status\` shows the remedy"; fi
-    if [ -e "$HERE/guard.sh" ]; then bash "$HERE/guard.sh" may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
+    if [ -e /etc/rancher-gen/guard.sh ]; then bash /etc/rancher-gen/guard.sh may-save "$SERVICE" || die "no backup was stored. \`rancher-gen status\` shows the remedy"; fi
     if [ -n "$HAS_ARCHIVE" ] && wait_for_service && ! is_standby; then
         # The cause has to be among the last lines, which `rancher-gen run` shows.
         if printed=$(on_member back-up </dev/null 2>&1); then

@@ -247,9 +247,16 @@ fn the_readme_knows_each_file_and_its_generic_scripts_are_the_same_everywhere() 
             for (path, _) in tree.below(&folder) {
                 let path = &path.as_str()[folder.len()..];
                 let first_folder = path.split_inclusive('/').next().unwrap();
-                let is_named = [path, first_folder, "iptables/complete/"]
-                    .iter()
-                    .any(|name| path.starts_with(name) && readme.contains(&format!("`{name}`")));
+                let is_named = [
+                    path,
+                    first_folder,
+                    "iptables/complete/",
+                    "installer/profile.d/",
+                    "installer/second-ports/",
+                    "installer/stand-ins/",
+                ]
+                .iter()
+                .any(|name| path.starts_with(name) && readme.contains(&format!("`{name}`")));
                 assert!(is_named || path == "README.md", "{path} is not in templates/readme/files.txt");
             }
             for row in name_in_row.captures_iter(readme.split_once("## Generic scripts").unwrap().1) {

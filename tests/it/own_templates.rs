@@ -72,7 +72,7 @@ fn a_template_that_drops_a_protection_is_refused() {
         ("iptables/firewall.sh.j2", "repair)"),
         ("systemd/job.sh.j2", "guard.sh waiting"),
         ("systemd/job.sh.j2", "/stand-ins"),
-        ("node/changes/files/plan.sh", "/installer/"),
+        ("node/changes/host/ports.sh", "/installer/"),
     ] {
         let text = built_in(path);
         assert!(rendered_with(&[(path, &text)]).is_ok(), "{path}");

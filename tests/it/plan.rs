@@ -1,11 +1,13 @@
 //! Command-line tests of `rancher-gen plan`.
 
 use std::fs;
+use std::process::Command;
 
 use serde_json::json;
 
 use crate::support::cli::{assert_says, rancher_gen, rancher_gen_fed};
 use crate::support::edit::Edit as _;
+use crate::support::examples::top;
 use crate::support::fixtures::plan::{SHOP, as_json, plan};
 
 #[test]
@@ -170,6 +172,17 @@ fn changed_configuration_files_get_separate_restart_steps() {
     let steps: Vec<_> = steps.map(|step| (step["action"].clone(), step["restarted"].clone())).collect();
     let (update, restart) = ((json!("update"), json!([])), (json!("restart"), json!(["app"])));
     assert_eq!(steps, [update.clone(), update, restart.clone(), restart]);
+}
+
+#[test]
+fn a_folder_without_the_subfolder_of_the_installer_runs_no_job_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = top().join("examples/three-servers/topology.yaml");
+    let file = file.to_str().unwrap();
+    assert_eq!(rancher_gen(folder.path(), &["render", file, "--out", "out"]).code, Some(0));
+    let flatten = "for node in out/nodes/*; do mv $node/installer/* $node; done; sed -i s,/installer/,/, out/.rancher-gen/manifest*";
+    assert!(Command::new("sh").args(["-ec", flatten]).current_dir(folder.path()).status().unwrap().success());
+    assert_eq!(rancher_gen(folder.path(), &["plan", "out", file]).out, "nothing to do\n");
 }
 
 #[test]

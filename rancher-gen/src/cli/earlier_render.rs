@@ -142,3 +142,18 @@ fn had_rules_by_position(text: &str, chosen: Option<&str>) -> bool {
     let mut listeners = balancers.flat_map(|balancer| &balancer.listeners);
     listeners.any(|listener| listener.aws_rules().iter().any(AwsRule::has_fixed_priority))
 }
+
+/// Returns the path that a rendered file has today. rancher-gen 0.1 wrote the installer's files to the top of a node's folder.
+pub(super) fn present_path(path: String) -> String {
+    const FILES: [&str; 8] =
+        ["assets.sh", "containers.sh", "guard.sh", "health.sh", "job.sh", "data", "folders", "mounted"];
+    const FOLDERS: [&str; 3] = ["profile.d", "second-ports", "stand-ins"];
+    let Some((node, file)) = path.strip_prefix("nodes/").and_then(|rest| rest.split_once('/')) else {
+        return path;
+    };
+    let has_moved = match file.split_once('/') {
+        Some((folder, _)) => FOLDERS.contains(&folder),
+        None => FILES.contains(&file) || Path::new(file).extension().is_some_and(|ending| ending == "list"),
+    };
+    if has_moved { format!("nodes/{node}/installer/{file}") } else { path }
+}

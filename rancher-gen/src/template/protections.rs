@@ -4,7 +4,7 @@
 //! open a site or endanger data, and nobody would notice.
 
 pub(super) struct Protection {
-    /// The template that is rendered, and then the ones that it includes.
+    /// The template that is rendered, and then the ones that it includes, or their folder.
     pub(super) templates: &'static [&'static str],
     /// The result needs this text as often as the built-in result has it.
     pub(super) text: &'static str,
@@ -130,9 +130,14 @@ const PROTECTIONS: &[Protection] = &[
         loss: "a container can start before its job, or without its data",
     },
     Protection {
-        templates: &["install/install.sh.j2", "node/changes/files/plan.sh.j2"],
+        templates: &["install/install.sh.j2", "node/"],
         text: "/installer/",
         loss: "install.sh does not find the scripts and lists in its folder `installer`",
+    },
+    Protection {
+        templates: &["backup/backup.sh.j2", "backup/"],
+        text: "/installer/",
+        loss: "restored files get the wrong owners",
     },
     Protection {
         templates: &["iptables/firewall.sh.j2"],

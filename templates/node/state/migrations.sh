@@ -23,7 +23,7 @@ drop_invalid_addresses() {
 renew_kept_installer() {
     if [ ! -e "$KEPT_INSTALLER" ] || grep -qe --checksum "$KEPT_INSTALLER"; then return; fi
     # That folder has the installer's files at its top.
-    { ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
+    { change ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
 }
 
 # The kept folder had no ports.list. Where a service chooses its own address, a helper of it can hold the port, so these count as kept.

@@ -1,10 +1,11 @@
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
-# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
+# Owns the size of packets that containers may send, for guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
 small_mtu() {
     local device mtu smallest=1500 address
-    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
+    # Before a stand-in starts, the script runs from the new folder, where it is below `installer`.
+    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "${HERE%/installer}/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(

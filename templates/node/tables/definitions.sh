@@ -1,7 +1,7 @@
 # --- the definitions of containers --------------------------------------------------------------------------------
 # Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text, and none edits it.
 #
-# definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
+# The lines of definitions.list are FILE<tab>KIND<tab>VALUE, with these kinds:
 #   topology     the name of the cluster; its FILE is `-`
 #   digest       of the compose file without its comments, which an installation does not replace by themselves
 #   container    the name of a container

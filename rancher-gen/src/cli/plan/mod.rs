@@ -24,6 +24,7 @@ use rancher_topology::topology::NodeId;
 use rancher_topology::{Diagnostic, Severity, Topology};
 
 use super::apply::Apply;
+use super::earlier_render::present_path;
 use super::git::Revision;
 use super::input::Input;
 use super::project::SourceArgs;
@@ -225,7 +226,8 @@ fn deployed(path: &Path, new: &Input, sources: SourceArgs) -> Result<Deployed, F
     let name = path.display().to_string();
     let topology = super::environment::load_earlier(&text, new.environment())
         .map_err(|findings| Failure::Topology(Source { name, text }, findings))?;
-    Ok(Deployed { topology, files: tree::read(path)?, findings, unchecked: Vec::new() })
+    let files = tree::read(path)?.into_iter().map(|(path, text)| (present_path(path), text)).collect();
+    Ok(Deployed { topology, files, findings, unchecked: Vec::new() })
 }
 
 fn changes_terraform(before: &Files, after: &Tree) -> bool {

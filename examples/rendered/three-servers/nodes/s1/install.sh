@@ -965,7 +965,7 @@ run_with_secrets() ( # COMMAND...
 # --- the definitions of containers --------------------------------------------------------------------------------
 # Owns the questions about compose files, those of a folder and the installed ones. No other part searches their text, and none edits it.
 #
-# definitions.list lies beside the compose files. Its lines are FILE<tab>KIND<tab>VALUE, with these kinds:
+# The lines of definitions.list are FILE<tab>KIND<tab>VALUE, with these kinds:
 #   topology     the name of the cluster; its FILE is `-`
 #   digest       of the compose file without its comments, which an installation does not replace by themselves
 #   container    the name of a container
@@ -2265,12 +2265,13 @@ last_error_of_mesh() { # UNIT
 }
 
 # --- the MTU of this node -----------------------------------------------------------------------------------------------
-# Owns the size of packets that containers may send, for install.sh and guard.sh. Docker's default is 1500 on any node.
+# Owns the size of packets that containers may send, for guard.sh. Docker's default is 1500 on any node.
 
 # Prints the smallest MTU on the way to the other nodes and to the internet. It fails if that is not below Docker's default.
 small_mtu() {
     local device mtu smallest=1500 address
-    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "$HERE/iptables/firewall.conf" 2>/dev/null)
+    # Before a stand-in starts, the script runs from the new folder, where it is below `installer`.
+    address=$(sed -n "s/^ADDRESSES=['\"]*\([0-9.]*\).*/\1/p" "${HERE%/installer}/iptables/firewall.conf" 2>/dev/null)
     while read -r device; do
         if read -r mtu 2>/dev/null <"/sys/class/net/$device/mtu" && [ "$mtu" -lt "$smallest" ]; then smallest=$mtu; fi
     done < <(
@@ -4168,7 +4169,7 @@ drop_invalid_addresses() {
 renew_kept_installer() {
     if [ ! -e "$KEPT_INSTALLER" ] || grep -qe --checksum "$KEPT_INSTALLER"; then return; fi
     # That folder has the installer's files at its top.
-    { ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
+    { change ln -sfn . "$KEPT_FOLDER/installer" && copy_whole "$HERE/install.sh" "$KEPT_INSTALLER"; } || cannot_write "$KEPT_INSTALLER"
 }
 
 # The kept folder had no ports.list. Where a service chooses its own address, a helper of it can hold the port, so these count as kept.
