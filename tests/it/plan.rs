@@ -182,7 +182,7 @@ fn a_folder_without_the_subfolder_of_the_installer_runs_no_job_again() {
     assert_eq!(rancher_gen(folder.path(), &["render", file, "--out", "out"]).code, Some(0));
     let flatten = "for node in out/nodes/*; do mv $node/installer/* $node; done; sed -i s,/installer/,/, out/.rancher-gen/manifest*";
     assert!(Command::new("sh").args(["-ec", flatten]).current_dir(folder.path()).status().unwrap().success());
-    assert_eq!(rancher_gen(folder.path(), &["plan", "out", file]).out, "nothing to do\n");
+    assert_says(&rancher_gen(folder.path(), &["plan", "out", file]).out, "nothing to do");
 }
 
 #[test]

@@ -79,9 +79,9 @@ services:
   plain: {<<: *app, image: 'plain:1', command: /busybox sleep 600, health: image}";
     let etc = engine.install(&rendered_with_firewall_off(&with("20.10.24", services)).tree, "n-1");
     let shell = |script: &str| run(engine.command("bash").current_dir(&etc).args(["-ec", script]));
-    shell("shellcheck installer/health.sh; docker compose up -d db timed plain");
-    assert!(shell("! bash installer/health.sh db 2>&1").contains("its command exits with 1"));
-    assert!(shell("! bash installer/health.sh plain 2>&1").contains("its image has no health check"));
+    shell("shellcheck health.sh; docker compose up -d db timed plain");
+    assert!(shell("! bash health.sh db 2>&1").contains("its command exits with 1"));
+    assert!(shell("! bash health.sh plain 2>&1").contains("its image has no health check"));
     // The script runs for one more round after its first failed check. The limit only ends a test that hangs.
     let waits = "timeout 300 bash start.person.sh >log &
         until grep -qs 'exits with 1' log; do kill -0 $!; sleep 0.1; done; sleep 2; kill $!";

@@ -69,7 +69,7 @@ fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)
         let etc = engine.install(&tree, "n-1");
         let shell = |script: &str| shell(&engine, &etc, script);
         let up = format!("bash prepare.person.sh; {compose} -f compose.yaml up -d");
-        shell(&format!("shellcheck prepare.person.sh installer/health.sh; echo A=b >app.env; {up}"));
+        shell(&format!("shellcheck prepare.person.sh health.sh; echo A=b >app.env; {up}"));
         let inside = "docker exec app /busybox sh -c 'echo $A $(ulimit -Hn) $(cat /run/secrets/KEY /own)'";
         assert_eq!(shell(inside), format!("b 200 {PASSWORD}{PASSWORD}\n"));
         assert_eq!(shell("bash prepare.person.sh; stat -c %a ../state/secrets/person"), "700\n");
@@ -86,16 +86,16 @@ fn assert_containers_get_their_options(cases: &[(&str, &str, Option<&str>, &str)
             "{drift}"
         );
 
-        shell("bash installer/health.sh app");
+        shell("bash health.sh app");
         if schema.is_none() {
             engine.wait(&["inspect", "-f", "{{.State.Health.Status}}", "app"], |out| {
                 out.stdout == b"healthy\n"
             });
         }
         assert!(shell(&format!("KEY=new; {up}; {inside}")).ends_with(" newnew\n"));
-        assert!(shell("! bash installer/health.sh app 2>&1").contains("its command exits with 1"));
+        assert!(shell("! bash health.sh app 2>&1").contains("its command exits with 1"));
         // The timer does not count this failure in the start period.
-        shell("bash installer/health.sh");
+        shell("bash health.sh");
         assert!(shell("! KEY= bash prepare.person.sh 2>&1").contains("KEY has no value"));
         shell(&format!("{compose} -f compose.yaml down --volumes; docker volume inspect store"));
     }

@@ -410,7 +410,7 @@ fn a_server_on_the_loopback_address_is_healthy_only_without_other_clients() {
             format!("echo up >/up; /busybox mkdir -p /moved/up; {}", starts.collect::<Vec<_>>().join(" && "));
         let script = script.replace("OWN", "$(/busybox hostname -i)");
         engine.docker(&["exec", name, "/busybox", "sh", "-c", &script]);
-        let output = engine.command("bash").arg(etc.join("installer/health.sh")).arg(name).output().unwrap();
+        let output = engine.command("bash").arg(etc.join("health.sh")).arg(name).output().unwrap();
         let told = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.code() == Some(code) && told.contains(reason), "{name}: {told}");
     }

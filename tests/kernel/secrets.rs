@@ -228,16 +228,15 @@ fn assert_containers_get_secrets(cases: &[(&str, &str)]) {
         fs::write(etc.join("secrets.env"), line("A", &value)).unwrap();
         let shell = |script: &str| run(engine.command("bash").current_dir(&etc).args(["-ec", script]));
         shell(&format!(
-            "shellcheck prepare.person.sh installer/health.sh; set -a; . ./secrets.env; bash prepare.person.sh
+            "shellcheck prepare.person.sh health.sh; set -a; . ./secrets.env; bash prepare.person.sh
              . ../state/secrets/person/encoded.env; {compose} -f compose.yaml up -d"
         ));
         let live: serde_json::Value = serde_json::from_str(&shell("docker inspect app")).unwrap();
         let config = &live[0]["Config"];
         assert_eq!([&config["Entrypoint"][4], &config["Cmd"][0]], [&expected; 2], "{version}");
         assert!(*version == "1.10.3" || config["Healthcheck"]["Test"][5] == expected, "{config}");
-        let failure = shell(
-            "bash installer/health.sh app; docker exec app /busybox touch /broken; ! bash installer/health.sh app 2>&1",
-        );
+        let failure =
+            shell("bash health.sh app; docker exec app /busybox touch /broken; ! bash health.sh app 2>&1");
         assert!(failure.contains("***") && !failure.contains("END"), "{failure}");
         shell("docker rm -f app");
     }

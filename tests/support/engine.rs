@@ -105,7 +105,7 @@ impl Engine {
         fs::create_dir_all(&etc).unwrap();
         let prefix = format!("nodes/{node}/");
         for (path, file) in tree.iter() {
-            let path = path.to_string();
+            let path = path.as_str().replace("/installer/", "/");
             if let Some(name) = path.strip_prefix(&prefix).filter(|name| !name.contains('/')) {
                 fs::write(etc.join(name), self.here(&file.contents)).unwrap();
             }
