@@ -46,6 +46,7 @@ impl Node {
             script = script.replace(&format!("={folder}"), &format!("={}{folder}", node.0.path().display()));
             fs::create_dir_all(node.path(&folder[1..])).unwrap();
         }
+        fs::create_dir(node.path("installer")).unwrap();
         fs::write(node.path("install.sh"), script).unwrap();
         node.write("node.conf", "NODE=n-1 ADDRESSES=10.0.0.1 MODES=managed\n");
         node
