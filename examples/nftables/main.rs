@@ -1,6 +1,7 @@
 //! Prints the inbound firewall of a node for nftables: `cargo run --example nftables -- FILE NODE | nft -f -`.
 
 use std::error::Error;
+use std::io::{self, Write as _};
 
 use rancher_gen::Project;
 
@@ -11,6 +12,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [file, node] = &arguments[..] else { return Err("usage: nftables FILE NODE".into()) };
     let topology = Project::open(file)?.validate(None).into_valid()?;
     let node = topology.node_named(node).ok_or("the file has no such node")?;
-    print!("{}", ruleset::inbound(&topology, node));
+    io::stdout().write_all(ruleset::inbound(&topology, node).as_bytes())?;
     Ok(())
 }
