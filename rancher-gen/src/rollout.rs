@@ -13,7 +13,7 @@ use rancher_topology::topology::NodeId;
 use crate::output::compose::{outdated, recreated, secrets};
 use crate::output::install::restarted;
 use crate::output::jobs;
-use crate::tree::Tree;
+use crate::tree::{Tree, node_and_file};
 
 /// Compares the rendered files of two topologies. The old files are keyed by path. Unchanged nodes and new nodes have
 /// no entry.
@@ -151,9 +151,9 @@ pub(crate) fn changed_engines(
     new.node_ids().filter(is_changed).collect()
 }
 
-/// Splits `nodes/NODE/FILE` into node and file. Skips the files that are never installed.
+/// Like `node_and_file`, without the files that are never installed.
 fn of_node(path: &str) -> Option<(&str, &str)> {
-    path.strip_prefix("nodes/")?.split_once('/').filter(|(_, file)| {
+    node_and_file(path).filter(|(_, file)| {
         !matches!(*file, "probe.sh" | "README.md") && !file.starts_with("iptables/complete/")
     })
 }

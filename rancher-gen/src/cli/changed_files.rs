@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use crate::tree::{Difference, DifferenceKind};
+use crate::tree::{Difference, DifferenceKind, node_and_file};
 
 /// Returns a line for each file that differs. The same file on several nodes gets one line, as do all files of added or
 /// removed nodes.
@@ -43,7 +43,7 @@ pub(super) fn summary(differences: &[Difference]) -> String {
 
 /// Returns a path with `*` in place of its node's name, and that name.
 fn pattern(path: &str) -> (String, Option<&str>) {
-    if let Some((node, file)) = path.strip_prefix("nodes/").and_then(|rest| rest.split_once('/')) {
+    if let Some((node, file)) = node_and_file(path) {
         (format!("nodes/*/{file}"), Some(node))
     } else if let Some(node) = path.strip_prefix("docs/nodes/").and_then(|rest| rest.strip_suffix(".md")) {
         ("docs/nodes/*.md".to_owned(), Some(node))

@@ -148,7 +148,7 @@ pub(super) fn present_path(path: String) -> String {
     const FILES: [&str; 8] =
         ["assets.sh", "containers.sh", "guard.sh", "health.sh", "job.sh", "data", "folders", "mounted"];
     const FOLDERS: [&str; 3] = ["profile.d", "second-ports", "stand-ins"];
-    let Some((node, file)) = path.strip_prefix("nodes/").and_then(|rest| rest.split_once('/')) else {
+    let Some((node, file)) = tree::node_and_file(&path) else {
         return path;
     };
     let has_moved = match file.split_once('/') {

@@ -123,7 +123,8 @@ pub struct Context<'t> {
     /// The result of the validation, if the caller has one.
     report: Option<&'t Report>,
     address_classes: AddressClasses,
-    reach: Reach<'t>,
+    /// The probes of containers share it. `None` if there are none.
+    reach: Option<Reach<'t>>,
     shared: Mutex<BTreeMap<&'static str, Arc<str>>>,
     made: Mutex<BTreeMap<TypeId, Arc<dyn Any + Send + Sync>>>,
 }
@@ -405,7 +406,10 @@ impl<'t> Inputs<'t> {
             is_plain: selection.is_plain(),
             report,
             address_classes: AddressClasses::of(topology),
-            reach: Reach::of(topology, flows, policy),
+            reach: selection
+                .has("probe")
+                .then(|| probe::reach_of_containers(topology, flows, policy))
+                .flatten(),
             shared: Mutex::default(),
             made: Mutex::default(),
         }

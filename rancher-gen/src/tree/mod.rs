@@ -25,6 +25,7 @@ pub(crate) use archive::{id_of_archive, packed_paths};
 pub use compare::{Difference, DifferenceKind, check, diff, unified_diff};
 pub use manifest::Entry;
 pub(crate) use manifest::digest;
+pub(crate) use path::node_and_file;
 pub use path::{InvalidPath, TreePath};
 pub use plan::{Conflict, ConflictKind};
 pub(crate) use read::{

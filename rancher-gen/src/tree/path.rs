@@ -64,6 +64,11 @@ impl Borrow<str> for TreePath {
     }
 }
 
+/// Splits `nodes/NODE/FILE` into node and file.
+pub(crate) fn node_and_file(path: &str) -> Option<(&str, &str)> {
+    path.strip_prefix("nodes/")?.split_once('/')
+}
+
 #[cfg(test)]
 mod tests {
     use super::TreePath;

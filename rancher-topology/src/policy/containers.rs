@@ -183,8 +183,10 @@ impl<'t> RuleList<'t> {
                 let others = nodes.iter().filter(|node| **node != self.node);
                 Ipv4Net::aggregate(&others.flat_map(|node| addresses_of_node(self.topology, *node)).collect())
             });
-            let addresses = addresses.clone();
-            self.add_networks(addresses, ports, purpose);
+            if !addresses.is_empty() {
+                let destination = ContainerDestination::Networks(addresses.clone());
+                self.add(destination, ports, purpose);
+            }
         }
     }
 

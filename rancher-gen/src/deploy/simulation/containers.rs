@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::files::{below, definitions, image_in, image_of_job, rows};
 use super::node::{Container, Node};
+use crate::output::jobs;
 use crate::remote::protocol::failure::Problem;
 use crate::remote::protocol::installation::{
     AddGates, BesideReport, BesideStep, ConfirmFirewall, Install, Installed, Next, RemoveGates,
@@ -247,7 +248,7 @@ impl Cluster {
         #[cfg(test)]
         self.events.push(job.to_owned());
         let node = self.node(host);
-        for row in rows(&node.new, "installer/jobs.list") {
+        for row in rows(&node.new, jobs::LIST) {
             if let [name, version, ..] = row[..]
                 && name == job
             {

@@ -11,6 +11,7 @@ use serde_json::Value;
 use super::files::{Files, image_in, image_of_job, rows, value};
 use super::members::Members;
 use super::processes::Complete;
+use crate::output::jobs;
 use crate::remote::protocol::acme::{CertificateState, DomainState, DomainStates, OrderDueCertificates};
 use crate::remote::protocol::changes::InstalledPath;
 use crate::remote::protocol::failure::Problem;
@@ -224,7 +225,7 @@ fn awaited_jobs(files: &Files) -> Vec<String> {
 
 /// Adds the jobs that have no container.
 fn add_host_jobs(files: &Files, state: &mut NodeState) {
-    for row in rows(files, "installer/jobs.list") {
+    for row in rows(files, jobs::LIST) {
         if let [name, ..] = row[..]
             && !state.jobs.iter().any(|job| job.name == name)
         {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::files::{Files, below, definitions, image_in, rows};
 use super::mesh::Tunnel;
-use crate::output::second_ports;
+use crate::output::{jobs, second_ports};
 use crate::remote::protocol::changes::{ComposeFile, InstalledPath, PendingChanges};
 use crate::remote::protocol::encode;
 use crate::remote::protocol::failure::Problem;
@@ -160,7 +160,7 @@ impl Node {
         for (name, text) in below(&installed, "compose") {
             pending.compose_files.push(ComposeFile { name, text: text.to_string() });
         }
-        for row in rows(&self.new, "installer/jobs.list") {
+        for row in rows(&self.new, jobs::LIST) {
             if let [job, version, "once", ..] = row[..]
                 && !self.succeeded.contains(version)
             {

@@ -40,7 +40,7 @@ const NOT_INSTALLED: [&str; 14] = [
     "probe.sh",
     "charts/",
     "installer/data",
-    "installer/jobs.list",
+    jobs::LIST,
     "installer/waits.list",
     "installer/job-servers.list",
     "installer/ports.list",

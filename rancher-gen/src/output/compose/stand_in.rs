@@ -1,4 +1,4 @@
-//! The folder `installer/stand-ins/CONTAINER`, from which the installer starts a new version beside the old one.
+//! The folder `installer/stand-ins/CONTAINER`. The installer uses it to start a new version beside the old one.
 //!
 //! A stand-in has its own copies of configuration files and secrets, so it starts before any installed file changes.
 

@@ -76,7 +76,7 @@ impl Output for Probe {
 
     fn node(&self, cx: &Context<'_>, node: NodeId, out: &mut Rendering) -> Result<(), RenderError> {
         let probes = cx.once(|| Ok(Probes::of(cx.topology, cx.flows, cx.policy)))?;
-        let script = script_of(cx.topology, cx.flows, &cx.reach, &probes, &[node]);
+        let script = script_of(cx.topology, cx.flows, cx.reach.as_ref(), &probes, &[node]);
         let path = format!("nodes/{}/probe.sh", cx.topology[node].name);
         out.template(cx, &path, "probe/probe.sh.j2", &script)
     }
@@ -94,20 +94,29 @@ pub(crate) fn script(
     let flows = FlowGraph::of(topology);
     let policy = SecurityPolicy::of(topology, &flows);
     let probes = Probes::of(topology, &flows, &policy);
-    let reach = Reach::of(topology, &flows, &policy);
-    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, &reach, &probes, nodes))
+    let reach = reach_of_containers(topology, &flows, &policy);
+    templates.render("probe/probe.sh.j2", &script_of(topology, &flows, reach.as_ref(), &probes, nodes))
+}
+
+/// Containers are probed only if a firewall is between them.
+pub(super) fn reach_of_containers<'t>(
+    topology: &'t Topology,
+    flows: &'t FlowGraph,
+    policy: &'t SecurityPolicy,
+) -> Option<Reach<'t>> {
+    topology.has_container_firewall().then(|| Reach::of(topology, flows, policy))
 }
 
 fn script_of(
     topology: &Topology,
     flows: &FlowGraph,
-    reach: &Reach<'_>,
+    reach: Option<&Reach<'_>>,
     probes: &Probes,
     nodes: &[NodeId],
 ) -> Script {
     let from_containers = |node: NodeId| {
-        let attempts = container_attempts(topology, flows, reach, node);
-        attempts.iter().map(|attempt| container_row(topology, attempt)).collect()
+        let attempts = reach.iter().flat_map(|reach| container_attempts(topology, flows, reach, node));
+        attempts.map(|attempt| container_row(topology, &attempt)).collect()
     };
     let node = |id: &NodeId| Node {
         name: Raw::name(&topology[*id].name),

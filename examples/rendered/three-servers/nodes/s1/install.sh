@@ -12129,7 +12129,7 @@ processes_can_start() {
         done < <(
             process_setting "$HERE" "$name" user
             process_setting "$HERE" "$name" file | cut -f2
-            if [ -e "$HERE/installer/certificates.list" ]; then awk -F"$TAB" -v name="$name" '$1 == name { print $3 }' "$HERE/installer/certificates.list"; fi
+            certificate_list | awk -F"$TAB" -v name="$name" '$1 == name { print $3 }'
         )
         find_process_setting "$HERE" "$name" unit
         unit=$PROCESS_SETTING
