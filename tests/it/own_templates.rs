@@ -73,6 +73,7 @@ fn a_template_that_drops_a_protection_is_refused() {
         ("systemd/job.sh.j2", "guard.sh waiting"),
         ("systemd/job.sh.j2", "/stand-ins"),
         ("node/changes/host/ports.sh", "/installer/"),
+        ("node/system/mtu.sh", "%/installer"),
     ] {
         let text = built_in(path);
         assert!(rendered_with(&[(path, &text)]).is_ok(), "{path}");

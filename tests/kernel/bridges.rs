@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::support::cli::rancher_gen;
 use crate::support::engine::Engine;
-use crate::support::examples::rendered_with_firewall_off;
+use crate::support::examples::{onto, rendered, rendered_with_firewall_off};
 use crate::support::fixtures::containers::{TWO_PROJECTS, with};
 use crate::support::tools::run;
 
@@ -91,4 +91,26 @@ services:
         "docker inspect -f '{{with .Config.Healthcheck}}{{index .Test 0}} {{.Retries}}{{end}}' timed quiet",
     );
     assert_eq!(checks, "CMD 7\nNONE 0\n");
+}
+
+/// The installer does this before a stand-in starts, while the scripts are not installed yet.
+#[test]
+fn the_guard_in_a_new_folder_gives_a_network_the_mtu_of_the_private_interface() {
+    let file = "name: shop
+nodes: {app: {os: debian-12, engine: docker-20.10, hosts: {n-1: 10.0.0.2}}}
+services: {web: {image: 'web:1'}}
+";
+    let (engine, folder) = (Engine::new(), tempfile::tempdir().unwrap());
+    onto(&rendered(file).tree, folder.path());
+    engine.network.ip("link add private mtu 1400 type veth peer name other");
+    engine.network.address("private", "10.0.0.2/24");
+    let guard = folder.path().join("nodes/n-1/installer/guard.sh");
+    run(engine
+        .command("ip")
+        .args(["netns", "exec", &engine.network.name, "bash"])
+        .arg(guard)
+        .arg("networks"));
+    let network = engine.docker(&["network", "ls", "--quiet", "--filter", "name=rancher-gen"]);
+    let mtu = r#"{{index .Options "com.docker.network.driver.mtu"}}"#;
+    assert_eq!(engine.docker(&["network", "inspect", "--format", mtu, &network]), "1400");
 }

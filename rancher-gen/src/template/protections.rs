@@ -135,6 +135,11 @@ const PROTECTIONS: &[Protection] = &[
         loss: "install.sh does not find the scripts and lists in its folder `installer`",
     },
     Protection {
+        templates: &["guard/guard.sh.j2", "node/system/mtu.sh"],
+        text: "%/installer",
+        loss: "a new network can get packets that are too large for the private network",
+    },
+    Protection {
         templates: &["backup/backup.sh.j2", "backup/"],
         text: "/installer/",
         loss: "restored files get the wrong owners",
