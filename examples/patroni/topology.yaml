@@ -38,6 +38,7 @@ services:
     placement: db
     certificate: {folder: /etc/etcd/tls, owner: etcd}
     health: {probe: {http: {port: 2381, path: /health}}}
+    backup: none # Patroni fills an empty etcd again
     environment:
       ETCD_NAME: ${{ node }}
       ETCD_INITIAL_CLUSTER: ${{ members etcd "{node}=https://{address}:2380" }}
@@ -91,3 +92,4 @@ services:
     certificate: {folder: /etc/prometheus/tls, owner: prometheus}
     files: {/etc/prometheus/prometheus.yml: {source: prometheus.yml}}
     on-change: reload
+    backup: none # the metrics may be lost

@@ -1,9 +1,12 @@
 //! Data gets a backup without being asked, or `deploy` refuses it until the file decides.
 
+use std::fs;
+
+use rancher_gen::Project;
 use rancher_gen::deploy::{Cluster, Options, Secrets, SimulatedNodes, Version};
 use rancher_topology::document::read;
 
-use crate::support::examples::topology;
+use crate::support::examples::{top, topology};
 
 const HEAD: &str = "name: shop
 nodes: {all: {os: debian-13, engine: docker-29, hosts: {s1: 203.0.113.17}}}
@@ -73,4 +76,26 @@ fn deploy_refuses_data_and_backups_that_nobody_looks_after() {
         let ids = Vec::from_iter(report.plan.obstacles.iter().map(|obstacle| obstacle.refusal.id()));
         assert_eq!(ids.join(" "), expected, "{text}\n{:?}", report.errors);
     }
+}
+
+/// A trial and the labs make these decisions themselves, so they would not notice a missing one.
+#[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "slow")]
+fn each_example_decides_on_its_backups_and_alerts() {
+    let folders = fs::read_dir(top().join("examples")).unwrap().map(|entry| entry.unwrap().path());
+    let mut refused = Vec::new();
+    for folder in folders.filter(|folder| folder.join("topology.yaml").exists()) {
+        let project = Project::open(folder.join("topology.yaml")).unwrap();
+        let version = Version::load(&project.source().text, None, Some(project.sources())).unwrap();
+        let nodes = SimulatedNodes::default();
+        let cluster = Cluster::simulated(version.topology(), &nodes, |_| {});
+        let report =
+            cluster.deploy(&version, &Secrets::default(), &Options::default(), |_| Ok(false)).unwrap();
+        assert!(!report.plan.tasks.is_empty(), "{}: {:?}", folder.display(), report.errors);
+        let obstacles = report.plan.obstacles.iter();
+        let undecided =
+            obstacles.filter(|obstacle| ["no-backup", "no-alerts"].contains(&obstacle.refusal.id()));
+        refused.extend(undecided.map(|obstacle| format!("{}: {obstacle:?}", folder.display())));
+    }
+    assert!(refused.is_empty(), "{}", refused.join("\n"));
 }

@@ -170,7 +170,7 @@ printf 'server {INTERNET}\nkey hmac-sha256:proxies %s\nzone example.com\nupdate 
 
 fn a_failed_renewal_is_an_alert(lab: &Lab) {
     let cluster = &lab.cluster;
-    cluster.deploy(FILE, "--secrets wrong.env");
+    cluster.deploy(FILE, "--secrets wrong.env --accept old-secret");
     let before = serial(lab, &SERVERS[1]);
     renew_in_turn_of(lab, 1);
     assert_eq!(serial(lab, &SERVERS[1]), before);
@@ -189,7 +189,7 @@ fn a_failed_renewal_is_an_alert(lab: &Lab) {
     let first_failure = time_of_failure();
     cluster.deploy(&FILE.edited("name: shop\n", "name: shop\ntitle: A shop\n"), "--secrets wrong.env");
     assert_eq!(time_of_failure(), first_failure);
-    cluster.deploy(FILE, "--secrets right.env");
+    cluster.deploy(FILE, "--secrets right.env --accept old-secret");
     assert_ne!(serial(lab, &SERVERS[1]), before);
     cluster.run("shop-2", "rm /usr/local/bin/date");
 }
