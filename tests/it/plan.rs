@@ -1,7 +1,6 @@
 //! Command-line tests of `rancher-gen plan`.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::json;
 
@@ -180,8 +179,13 @@ fn a_folder_without_the_subfolder_of_the_installer_runs_no_job_again() {
     let file = top().join("examples/three-servers/topology.yaml");
     let file = file.to_str().unwrap();
     assert_eq!(rancher_gen(folder.path(), &["render", file, "--out", "out"]).code, Some(0));
-    let flatten = "for node in out/nodes/*; do mv $node/installer/* $node; done; sed -i s,/installer/,/, out/.rancher-gen/manifest*";
-    assert!(Command::new("sh").args(["-ec", flatten]).current_dir(folder.path()).status().unwrap().success());
+    for node in ["s1", "s2", "s3"].map(|name| folder.path().join("out/nodes").join(name)) {
+        for entry in fs::read_dir(node.join("installer")).unwrap().map(Result::unwrap) {
+            fs::rename(entry.path(), node.join(entry.file_name())).unwrap();
+        }
+    }
+    let manifest = folder.path().join("out/.rancher-gen/manifest.json");
+    fs::write(&manifest, fs::read_to_string(&manifest).unwrap().edited("/installer/", "/")).unwrap();
     assert_says(&rancher_gen(folder.path(), &["plan", "out", file]).out, "nothing to do");
 }
 
