@@ -75,6 +75,8 @@ fn the_topology_of_init_becomes_a_running_cluster() {
     write_and_render(folder.path());
     let people = People { operator: "10.20.9.1/16", stranger: "10.20.8.1/16" };
     let mut cluster = Cluster::with_system(System::Debian13, &people, &NODES);
+    // `deploy` and the playbook have to get the same file.
+    cluster.makes_decisions = false;
     for (node, _) in NODES {
         prepare(&cluster, node);
     }
