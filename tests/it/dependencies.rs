@@ -122,3 +122,15 @@ fn a_review_has_the_new_finding_the_new_single_point_of_failure_and_the_interrup
     assert_eq!(review.new_findings[0].accepted_because.as_deref(), Some("we accept it"));
     assert_eq!(review.resolved_findings, []);
 }
+
+#[test]
+fn the_handbook_lists_the_connections_of_a_shared_network_for_each_of_its_services() {
+    let text = shop("traffic-to: db")
+        + "  sidecar: {image: 'example/agent:1.0.0', placement: front, network-of: web, traffic-to: 'internet:443'}\n";
+    let tree = rendered(&text).tree;
+    for service in ["web", "sidecar"] {
+        let mut rows = file(&tree, "docs/access.md").lines();
+        let row = rows.find(|row| row.starts_with(&format!("| {service} |"))).unwrap();
+        assert!(row.contains("db on 5432/tcp") && row.contains("internet on 443/tcp"), "{row}");
+    }
+}

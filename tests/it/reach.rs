@@ -310,3 +310,22 @@ services: {app: {image: 'a:1', placement: n, publish: ['80:80']}}
         assert!(out.contains(remedy) && !out.contains("of security group"), "{out}");
     }
 }
+
+const THREE_SERVERS: &str = include_str!("../../examples/three-servers/topology.yaml");
+
+#[test]
+fn the_advice_repeats_the_entries_of_an_anchor() {
+    let out = reach(THREE_SERVERS, &["web", "internet", "--port", "443"]).out;
+    assert!(out.contains("- \"internet:443\"\n    and, to keep what it has now:\n      - db\n"), "{out}");
+
+    let with_own_key = THREE_SERVERS.edited("after: migrate,", "after: migrate, traffic-to: db,");
+    let out = reach(&with_own_key, &["web", "internet", "--port", "443"]).out;
+    assert!(out.contains("internet:443") && !out.contains("to keep"), "{out}");
+}
+
+#[test]
+fn a_client_gets_no_advice_to_open_the_ports_of_members() {
+    let out = reach(THREE_SERVERS, &["web", "db"]).out;
+    assert!(!out.contains(" no ") && out.contains("8008/tcp"), "{out}");
+    assert!(reach(THREE_SERVERS, &["web", "db", "--port", "8008"]).out.starts_with("no"));
+}

@@ -32,6 +32,23 @@ fn config(text: &str) -> String {
 }
 
 #[test]
+fn a_container_can_be_a_client_only_beside_the_single_proxy() {
+    let text = with_admin("domain: admin.example.com, clients: vpn") + "  vpn: {image: 'vpn:1.0.0'}\n";
+    assert_eq!(findings(&text), "");
+    let topology = load(&text).unwrap();
+    let network = topology.own_network(topology.service_named("vpn").unwrap()).unwrap().subnet;
+    has(&config(&text), &network.to_string());
+    for (client, verdict) in [("vpn", "yes"), ("web", "no"), ("office", "no")] {
+        let printed = Project::new(&text).run(&format!("reach t.yaml {client} admin.example.com --port 443"));
+        assert!(printed.starts_with(verdict), "{printed}");
+    }
+
+    has(&findings(&format!("container-firewall: off\n{text}")), "`vpn` has no address of its own");
+    let two_proxies = text.edited("hosts: {", "hosts: {shop-2: {address: 10.0.0.3, public: 203.0.113.18}, ");
+    has(&findings(&two_proxies), "`sites` cannot recognise `vpn`");
+}
+
+#[test]
 fn all_keys_together_have_no_finding_and_are_written_back() {
     let text = with_admin(
         "domain: [admin.example.com, Example.com/Admin/], redirect-from: old.example.com, https: true, clients: office, \

@@ -185,14 +185,16 @@ fn missing_table(dumps: &[RuleSet], is_list: bool) -> Option<Missing> {
     let table = |name| dumps.iter().find_map(|rules| rules.tables.get(name));
     match (table("filter"), table("nat")) {
         (None, Some(_)) => Some(Missing::Table("filter")),
-        (Some(filter), None) => {
-            let publishes = ["DOCKER", "DOCKER-USER", "KUBE-FORWARD"]
-                .iter()
-                .any(|name| filter.chains.contains_key(*name));
-            (is_list || publishes).then_some(Missing::Table("nat"))
-        }
+        (Some(filter), None) if is_list || publishes_ports(filter) => Some(Missing::Table("nat")),
         _ => None,
     }
+}
+
+/// Returns whether a filter table has chains of Docker or Kubernetes, which publish ports in the nat table.
+pub(crate) fn publishes_ports(filter: &rancher_topology::netfilter::Table) -> bool {
+    ["DOCKER", "DOCKER-USER", "KUBE-FORWARD", "KUBE-SERVICES"]
+        .iter()
+        .any(|name| filter.chains.contains_key(*name))
 }
 
 /// Returns the iptables-legacy tables that a warning announces, unless the text has them.

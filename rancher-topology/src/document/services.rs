@@ -161,8 +161,8 @@ pub struct Service {
     /// Default: `true`.
     #[serde(default)]
     pub https: Option<Spanned<bool>>,
-    /// Restricts access to the site to the listed entries of `endpoints`: `clients: office`. Other clients
-    /// receive status 403. Default: everyone.
+    /// Restricts access to the site to the listed entries of `endpoints`: `clients: office`. It can also name a container
+    /// beside the only proxy, such as a VPN server. Other clients receive status 403. Default: everyone.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub clients: OneOrMany<Spanned<String>>,
     /// The users that may see the site, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.

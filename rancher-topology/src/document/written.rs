@@ -1,9 +1,13 @@
 //! The keys of the file as a flat list, for lints that apply to any key.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use itertools::Itertools as _;
+
 use super::Spanned;
-use super::source::{NodeId, Tree};
+use super::source::{Kind, NodeId, Tree};
+use super::words::word;
 use crate::diagnostic::Span;
 
 /// A key that the file has, after the merge of its anchors and its environment.
@@ -17,6 +21,8 @@ pub struct WrittenKey {
     pub(crate) texts: Vec<Spanned<String>>,
     /// True if its value is null, `[]` or `{}`.
     pub(crate) is_empty: bool,
+    /// If a service or pool has this key from an anchor: the items of its value as YAML, or the keys of its mapping.
+    pub(crate) inherited: Vec<String>,
 }
 
 impl WrittenKey {
@@ -41,11 +47,11 @@ const DEEPEST: usize = 12;
 
 pub(super) fn keys(tree: &Tree) -> Arc<[WrittenKey]> {
     let mut keys = Vec::new();
-    add_keys(tree, tree.root, &[], &mut keys);
+    add_keys(tree, tree.root, &[], Span::default(), &mut keys);
     keys.into()
 }
 
-fn add_keys(tree: &Tree, mapping: NodeId, parents: &[Arc<str>], keys: &mut Vec<WrittenKey>) {
+fn add_keys(tree: &Tree, mapping: NodeId, parents: &[Arc<str>], parent: Span, keys: &mut Vec<WrittenKey>) {
     for (key, value) in tree.entries(mapping).unwrap_or_default() {
         let (span, name) = (tree.nodes[*key].span, tree.scalar(*key).unwrap_or_default());
         // A key that follows from the rest of the file has an empty location.
@@ -65,9 +71,44 @@ fn add_keys(tree: &Tree, mapping: NodeId, parents: &[Arc<str>], keys: &mut Vec<W
         }
         let is_empty = tree.nodes[*value].kind.is_null()
             || tree.scalar(*value).is_none() && tree.values(*value).is_empty();
-        keys.push(WrittenKey { path: path.clone(), span, texts, is_empty });
+        // An anchor stands before its uses.
+        let is_inherited = parents.len() == 2 && span.start < parent.start && !is_empty;
+        let inherited = match tree.entries(*value) {
+            _ if !is_inherited => Vec::new(),
+            Some(entries) => entries.iter().map(|(key, _)| in_one_line(tree, *key)).collect(),
+            None => items.iter().map(|item| in_one_line(tree, *item)).collect(),
+        };
+        keys.push(WrittenKey { path: path.clone(), span, texts, is_empty, inherited });
         for item in items {
-            add_keys(tree, item, &path, keys);
+            add_keys(tree, item, &path, span, keys);
         }
+    }
+}
+
+fn in_one_line(tree: &Tree, id: NodeId) -> String {
+    match &tree.nodes[id].kind {
+        Kind::Scalar { text, .. } => word(text),
+        Kind::Sequence(items) => {
+            format!("[{}]", items.iter().map(|item| in_one_line(tree, *item)).join(", "))
+        }
+        Kind::Mapping(entries) => {
+            let entry = |(key, value): &(NodeId, NodeId)| {
+                format!("{}: {}", in_one_line(tree, *key), in_one_line(tree, *value))
+            };
+            format!("{{{}}}", entries.iter().map(entry).join(", "))
+        }
+    }
+}
+
+impl super::Document {
+    /// Returns the values that services and pools have from anchors, by section, name and key.
+    ///
+    /// A key of their own replaces such a value as a whole, so an advice that adds to it has to repeat it.
+    pub(crate) fn inherited_values(&self) -> BTreeMap<[&str; 3], &[String]> {
+        let mut values = BTreeMap::new();
+        for key in self.written_keys.iter().filter(|key| !key.inherited.is_empty()) {
+            values.insert([0, 1, 2].map(|depth| &*key.path[depth]), key.inherited.as_slice());
+        }
+        values
     }
 }

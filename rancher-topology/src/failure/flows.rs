@@ -58,7 +58,7 @@ impl Live<'_> {
             (Ends::Beside, Ends::On(servers)) => match flow.client {
                 FlowEndpoint::LoadBalancer(id) => {
                     let targets = &self.simulation.targets[id.position()];
-                    open(servers.iter().any(|node| targets.contains(node)))
+                    open(servers.iter().any(|node| targets.contains(node) && flow.leads_to(*node)))
                 }
                 _ => match flow.route {
                     Route::Balanced { balancer, listen, forward } => {

@@ -207,7 +207,9 @@ impl Passes<'_> {
             return self.connections_to_proxies(client, &choice);
         }
         let is_server = |node: NodeId| match flow.client {
-            FlowEndpoint::LoadBalancer(id) => self.simulation.targets[id.position()].contains(&node),
+            FlowEndpoint::LoadBalancer(id) => {
+                self.simulation.targets[id.position()].contains(&node) && flow.leads_to(node)
+            }
             _ => true,
         };
         let (clients, servers) = (self.ends(flow.client, |_| true), self.ends(server, is_server));

@@ -10,8 +10,8 @@ use crate::diagnostic::Span;
 use crate::document::{Scheme, Scope};
 use crate::scalar::{PortNumber, PortRange, Ports, Protocol, Publish};
 use crate::topology::{
-    LoadBalancerId, NodeId, OverlayId, PoolId, ServiceId, ServiceNetwork, TargetGroup, Topology, Traffic,
-    TrafficTarget,
+    LoadBalancerId, NodeId, OverlayId, PoolId, RuleClientId, ServiceId, ServiceNetwork, TargetGroup,
+    Topology, Traffic, TrafficTarget,
 };
 
 impl FlowGraph {
@@ -114,7 +114,10 @@ impl FlowGraph {
             let direct_clients = if balancer.fronts().is_empty() { listener.clients() } else { Vec::new() };
             for client in direct_clients {
                 self.add(Flow {
-                    client: FlowEndpoint::External(client.id),
+                    client: match client.id {
+                        RuleClientId::Endpoint(id) => FlowEndpoint::External(id),
+                        RuleClientId::Service(id) => FlowEndpoint::Service(id),
+                    },
                     server: FlowEndpoint::LoadBalancer(id),
                     ports: tcp(listener.listen.port),
                     route: Route::Direct,
@@ -351,7 +354,7 @@ fn shares_host_loopback(topology: &Topology, client: FlowEndpoint, server: Servi
     match client {
         FlowEndpoint::Pool(pool) => topology[pool].nodes.iter().any(|node| nodes.contains(node)),
         FlowEndpoint::Service(client) => {
-            topology[topology.namespace_service(client)].network == ServiceNetwork::Host
+            topology.is_in_host_network(client)
                 && topology[client].placement.iter().any(|node| nodes.contains(node))
         }
         FlowEndpoint::Internet

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Flow, FlowEndpoint, Route};
 use crate::document::Scope;
-use crate::topology::{NodeId, ServiceId, ServiceNetwork, Topology};
+use crate::topology::{NodeId, ServiceId, Topology};
 
 /// Splits a flow to a service into the connections within a node and those between nodes.
 ///
@@ -38,11 +38,7 @@ pub(crate) fn resolves(topology: &Topology, client: FlowEndpoint, server: Servic
 fn is_on_bridge_of(topology: &Topology, client: FlowEndpoint, server: ServiceId) -> bool {
     match client {
         FlowEndpoint::Pool(_) => topology.is_on_bridge(server),
-        FlowEndpoint::Service(client)
-            if topology[topology.namespace_service(client)].network == ServiceNetwork::Host =>
-        {
-            topology.is_on_bridge(server)
-        }
+        FlowEndpoint::Service(client) if topology.is_in_host_network(client) => topology.is_on_bridge(server),
         FlowEndpoint::Service(client) => topology.share_a_bridge(client, server),
         FlowEndpoint::Internet
         | FlowEndpoint::External(_)

@@ -81,11 +81,7 @@ fn comes_from_outside(topology: &Topology, flow: &Flow, server: ServiceId) -> bo
     let clients = match flow.client {
         FlowEndpoint::Service(id) if id == server => return topology[id].placement.len() > 1,
         _ if flow.route != Route::Direct => return true,
-        FlowEndpoint::Service(id)
-            if topology[topology.namespace_service(id)].network == ServiceNetwork::Host =>
-        {
-            &topology[id].placement
-        }
+        FlowEndpoint::Service(id) if topology.is_in_host_network(id) => &topology[id].placement,
         FlowEndpoint::Pool(id) => &topology[id].nodes,
         _ => return true,
     };

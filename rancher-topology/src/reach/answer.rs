@@ -219,7 +219,7 @@ pub struct Change {
     pub to: String,
     /// The line to add.
     pub line: String,
-    /// Defaults that must be added too, because setting the key replaces them.
+    /// The defaults, or the entries of an anchor, that must be added too, because setting the key replaces them.
     pub with: Vec<String>,
     /// The location of the section in the file.
     pub place: Option<Span>,

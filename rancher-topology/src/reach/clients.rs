@@ -7,7 +7,7 @@ use super::answer::{Cause, ReachEndpoint, Refusal};
 use super::path::Path;
 use crate::flow::ConnectionEndpoint;
 use crate::policy::Endpoints;
-use crate::topology::{Listener, LoadBalancerId, RuleClient, TargetGroup};
+use crate::topology::{Listener, LoadBalancerId, RuleClient, RuleClientId, TargetGroup};
 
 impl Reach<'_> {
     /// Checks the last hop of a path, which ends at a listener, against the clients of the groups that lead on to the server.
@@ -35,6 +35,13 @@ impl Reach<'_> {
     ) -> Path<'q> {
         if clients.is_empty() {
             return path;
+        }
+        if let ReachEndpoint::End(ConnectionEndpoint::Instance(id)) = path.question.client {
+            let owner = RuleClientId::Service(self.topology.namespace_service(self.topology[*id].service));
+            if clients.iter().any(|client| client.id == owner) && self.topology[balancer].fronts().is_empty()
+            {
+                return path;
+            }
         }
         let balancer = &self.topology[balancer];
         let allowed = Endpoints::networks(clients.iter().flat_map(|client| &client.addresses).copied());

@@ -153,7 +153,7 @@ impl Reach<'_> {
             change: line.map(|line| Change {
                 to: format!("`traffic-to` of service `{name}`"),
                 line,
-                with: Vec::new(),
+                with: super::words::inherited_entries(topology, topology[id].span),
                 place: Some(topology[id].span),
             }),
         };

@@ -13,7 +13,7 @@ use crate::policy::{
     Direction, Endpoints, GroupRef, Member, RulePeer, RuleRef, Unfixed, leaves_outbound_to_flows, yaml,
 };
 use crate::scalar::Ports;
-use crate::topology::{External, GroupId, NodeId, Origin, ServiceKind};
+use crate::topology::{External, GroupId, NodeId, Origin, ServiceKind, Topology};
 
 /// The maximum number of networks in a suggested rule.
 const MOST_NETWORKS: usize = 4;
@@ -138,7 +138,7 @@ fn change(
 fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
     let Question { client, server, ports, .. } = *question;
     let topology = reach.topology;
-    let (to, span, with) = match client {
+    let (to, span, mut with) = match client {
         // The file has no entry for the processes of a load balancer or of Kubernetes.
         ReachEndpoint::End(ConnectionEndpoint::Instance(id))
             if topology[topology[*id].service].kind != ServiceKind::Balancer
@@ -158,6 +158,7 @@ fn declared(reach: &Reach<'_>, question: &Question<'_>) -> Option<Change> {
             (format!("`traffic-to` of endpoint `{}`", external.name), external.span, Vec::new())
         }
     };
+    with.extend(inherited_entries(topology, span));
     if let Some(id) = server.externals(topology).first() {
         return Some(Change { to, line: entry(&topology[*id].name, ports), with, place: Some(span) });
     }
@@ -262,6 +263,11 @@ fn around(first: IpNet, last: IpNet) -> IpNet {
         net = wider;
     }
     net
+}
+
+/// Returns the lines of `traffic-to` that the service or pool at this location has from an anchor.
+pub(super) fn inherited_entries(topology: &Topology, owner: Span) -> Vec<String> {
+    topology.inherited_traffic.get(&owner).into_iter().flatten().map(|entry| format!("- {entry}")).collect()
 }
 
 /// Returns a line of `traffic-to`. If two hops ask for the same line, it is printed once.

@@ -236,6 +236,7 @@ impl<'d> Resolver<'d> {
             rancher_1: None,
             assertions: Vec::new(),
             derived: self.derived.to_vec(),
+            inherited_traffic: std::collections::BTreeMap::new(),
         };
         let mut topology = Topology { parts, indexes: Indexes::default() };
 
@@ -255,6 +256,7 @@ impl<'d> Resolver<'d> {
         // `haproxies` needs the finished listeners, and adds the last services. `acme` and `kubernetes` read its proxies.
         self.rule_settings(&mut topology);
         self.haproxies(&mut topology);
+        self.check_container_clients(&topology);
         topology.parts.acme = self.acme(&topology);
         acme::add_secrets(&mut topology);
         self.kubernetes(&mut topology);

@@ -1,12 +1,14 @@
 //! Resolves the keys of a listener's rule besides its condition and its targets, and the redirects between host names.
 
+use std::collections::BTreeSet;
+
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, AccessLog, LoadBalancerKind, Maintenance, Spanned};
 use crate::scalar::{AddressRange, Name};
 use crate::topology::{
-    External, ExternalId, HostRedirect, Listener, Page, Parts, RuleClient, RuleSettings, TargetGroup,
-    Topology,
+    External, ExternalId, HostRedirect, Listener, Page, Parts, RuleClient, RuleClientId, RuleSettings,
+    Service, ServiceId, TargetGroup, Topology,
 };
 
 /// The headers that frame a message. Source: RFC 9110, sections 7.6.1 and 8; RFC 9112, section 6.
@@ -15,7 +17,7 @@ const FRAMING_HEADERS: [&str; 5] =
 
 impl Resolver<'_> {
     pub(super) fn rule_settings(&mut self, topology: &mut Topology) {
-        let Parts { load_balancers, externals, .. } = &mut topology.parts;
+        let Parts { load_balancers, externals, services, .. } = &mut topology.parts;
         for (balancer, balancer_spec) in load_balancers.iter_mut().zip(self.document.load_balancers.values())
         {
             let access_log = balancer_spec.access_log.as_ref();
@@ -38,7 +40,7 @@ impl Resolver<'_> {
                 listener.logs_all = access_log.is_some_and(|written| written.value == AccessLog::All);
                 self.host_redirects(listener, spec);
                 for (rule, rule_spec) in listener.rules.iter_mut().zip(&spec.rules) {
-                    rule.settings = self.settings_of_rule(rule_spec, externals, listener.logs_all);
+                    rule.settings = self.settings_of_rule(rule_spec, externals, services, listener.logs_all);
                 }
                 for (position, group) in listener.target_groups.iter_mut().enumerate() {
                     let rules =
@@ -68,6 +70,7 @@ impl Resolver<'_> {
         &mut self,
         spec: &document::ListenerRule,
         externals: &[External],
+        services: &[Service],
         logs_all: bool,
     ) -> RuleSettings {
         let maintenance = spec.maintenance.as_ref().filter(|written| written.value != Maintenance::Off);
@@ -90,13 +93,13 @@ impl Resolver<'_> {
             maintenance_clients: spec
                 .maintenance_clients
                 .iter()
-                .filter_map(|name| self.rule_client("maintenance-clients", name, externals))
+                .filter_map(|name| self.rule_client("maintenance-clients", name, externals, services))
                 .collect(),
             stripped_prefix: self.stripped_prefix(spec),
             clients: spec
                 .clients
                 .iter()
-                .filter_map(|name| self.rule_client("clients", name, externals))
+                .filter_map(|name| self.rule_client("clients", name, externals, services))
                 .collect(),
             users: self.site_users(spec),
             is_in_maintenance: maintenance.is_some(),
@@ -125,6 +128,7 @@ impl Resolver<'_> {
         key: &str,
         written: &Spanned<String>,
         externals: &[External],
+        services: &[Service],
     ) -> Option<RuleClient> {
         let word = written.trim();
         let is_address = word.parse::<AddressRange>().is_ok();
@@ -145,6 +149,11 @@ impl Resolver<'_> {
                 return None;
             }
         };
+        if !self.document.endpoints.contains_key(&name)
+            && let Some(position) = self.document.services.get_index_of(&name)
+        {
+            return self.container_client(key, name, ServiceId(position), services.get(position)?);
+        }
         let position = self.find("endpoint", "endpoints", &self.document.endpoints, &name)?;
         let external = externals.get(position)?;
         if external.is_anywhere() {
@@ -156,7 +165,61 @@ impl Resolver<'_> {
             return None;
         }
         let addresses = external.addresses.clone();
-        Some(RuleClient { id: ExternalId(position), name: name.value, addresses, span: written.span })
+        let id = RuleClientId::Endpoint(ExternalId(position));
+        Some(RuleClient { id, name: name.value, addresses, span: written.span })
+    }
+
+    fn container_client(
+        &mut self,
+        key: &str,
+        name: Spanned<Name>,
+        id: ServiceId,
+        service: &Service,
+    ) -> Option<RuleClient> {
+        let Some(network) = &service.own_network else {
+            self.error(
+                Diagnostic::error(
+                    "wrong-value",
+                    format!("`{}` has no address of its own", name.value),
+                    name.span,
+                )
+                .why("only the container firewall gives a container a network that no other service uses")
+                .help(format!(
+                    "`{key}` can name a container without `network`, unless `container-firewall` is `off`. \
+                         For any other client, name an entry of `endpoints`"
+                )),
+            );
+            return None;
+        };
+        let addresses = vec![network.subnet.into()];
+        Some(RuleClient { id: RuleClientId::Service(id), name: name.value, addresses, span: name.span })
+    }
+
+    /// A container keeps its address only within its node. Elsewhere it has that of the node, like all its neighbours.
+    pub(super) fn check_container_clients(&mut self, topology: &Topology) {
+        let mut reported = BTreeSet::new();
+        for balancer in &topology.load_balancers {
+            let proxies = balancer.listening_nodes();
+            let settings =
+                balancer.listeners.iter().flat_map(|listener| &listener.rules).map(|rule| &rule.settings);
+            for client in
+                settings.flat_map(|settings| settings.clients.iter().chain(&settings.maintenance_clients))
+            {
+                let RuleClientId::Service(id) = client.id else { continue };
+                let is_beside_proxy = proxies.len() == 1 && topology[id].placement == proxies;
+                if is_beside_proxy || !reported.insert(client.span) {
+                    continue;
+                }
+                let (name, balancer) = (&client.name, &balancer.name);
+                self.error(
+                    Diagnostic::error("wrong-value", format!("`{balancer}` cannot recognise `{name}`"), client.span)
+                        .why("a container has its own address only for a proxy on the same node")
+                        .help(format!(
+                            "run `{name}` and `{balancer}` on one node only, or protect the site with `basic-auth`"
+                        )),
+                );
+            }
+        }
     }
 
     fn site_users(&mut self, spec: &document::ListenerRule) -> Vec<(String, Name)> {

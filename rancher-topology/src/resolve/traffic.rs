@@ -40,6 +40,7 @@ impl Resolver<'_> {
         }
         self.reject_start_cycles(topology);
         listen_for_clients(topology);
+        topology.parts.inherited_traffic = inherited_traffic(document, topology);
     }
 
     /// Reports `traffic-to: ssh`, which means port 22 of the nodes.
@@ -286,6 +287,19 @@ fn listen_for_clients(topology: &mut Topology) {
             "the usual port of its image, which a client asks for",
         );
     }
+}
+
+fn inherited_traffic(document: &document::Document, topology: &Topology) -> BTreeMap<Span, Vec<String>> {
+    let values = document.inherited_values();
+    let services = topology.services.iter().map(|service| ("services", &service.name, service.span));
+    let pools = topology.pools.iter().map(|pool| ("nodes", &pool.name, pool.span));
+    let mut entries = BTreeMap::new();
+    for (section, name, span) in services.chain(pools) {
+        if let Some(inherited) = values.get(&[section, name.as_str(), "traffic-to"]) {
+            entries.insert(span, inherited.to_vec());
+        }
+    }
+    entries
 }
 
 /// Returns the default connections of a node, for software downloads and time synchronisation.

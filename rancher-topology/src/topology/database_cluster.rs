@@ -160,6 +160,13 @@ impl Topology {
         cluster.map_or(&traffic.word, |cluster| &cluster.name)
     }
 
+    /// Returns whether `works-without` or the client's product says how it fares without the server of a connection.
+    #[must_use]
+    pub fn is_dependency_decided(&self, client: ServiceId, traffic: &super::Traffic) -> bool {
+        self[client].is_from_product(traffic.span)
+            || self[client].works_without.contains(self.server_name(traffic))
+    }
+
     pub(crate) fn is_proxy_of_database(&self, balancer: LoadBalancerId) -> bool {
         self.database_behind(balancer).is_some()
     }

@@ -143,6 +143,11 @@ impl Topology {
         }
     }
 
+    /// Returns whether a service uses the network of its node, directly or through `network-of`.
+    pub(crate) fn is_in_host_network(&self, service: ServiceId) -> bool {
+        self[self.namespace_service(service)].network == ServiceNetwork::Host
+    }
+
     /// Returns whether a service's containers are in their node's service network, directly or through `network-of`.
     #[must_use]
     pub fn is_in_service_network(&self, service: ServiceId) -> bool {

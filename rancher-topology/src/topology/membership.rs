@@ -117,7 +117,7 @@ impl Topology {
 impl Service {
     /// Returns the ports that a `traffic-to` without a port means: all listeners, except those that the product
     /// reserves for members and operators.
-    pub(crate) fn client_ports(&self) -> impl Iterator<Item = Ports> {
+    pub fn client_ports(&self) -> impl Iterator<Item = Ports> {
         self.listen.iter().flat_map(|ports| {
             let known = || self.product.iter().flat_map(Membership::ports).filter(|own| own.is_among(*ports));
             if known().all(|own| own.is_for("clients")) {

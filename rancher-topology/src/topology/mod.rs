@@ -113,7 +113,7 @@ pub use replacement::Drawback;
 pub use replacement::{Replacement, ReplacementReason};
 
 pub use health::{Health, Probe};
-pub use rule_settings::{HostRedirect, Page, RuleClient, RuleSettings};
+pub use rule_settings::{HostRedirect, Page, RuleClient, RuleClientId, RuleSettings};
 pub use runtime::{Container, Runtime};
 pub use sandbox::Sandbox;
 pub use second_port::SecondPort;
@@ -294,6 +294,8 @@ pub struct Parts {
     pub assertions: Vec<Assertion>,
     /// The entries that follow from short forms.
     pub(crate) derived: Vec<derived::DerivedEntry>,
+    /// The entries of `traffic-to` that come from an anchor, as YAML, by the location of their service or pool.
+    pub(crate) inherited_traffic: BTreeMap<crate::diagnostic::Span, Vec<String>>,
 }
 
 /// The look-up tables that the resolver fills once the services are complete.

@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use itertools::Itertools as _;
 
 use super::bridges::digest;
-use super::{ExternalId, Listener, ListenerRule, Service, TargetGroup, Topology};
+use super::{ExternalId, Listener, ListenerRule, Service, ServiceId, TargetGroup, Topology};
 use crate::diagnostic::Span;
 use crate::scalar::{DnsName, Name};
 
@@ -38,14 +38,23 @@ pub struct RuleSettings {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct RuleClient {
-    /// The entry of `endpoints`.
-    pub id: ExternalId,
+    /// The entry that the name refers to.
+    pub id: RuleClientId,
     /// Its name.
     pub name: Name,
     /// Its address ranges. Never empty.
     pub addresses: Vec<IpNet>,
     /// The location of the name in `clients`.
     pub span: Span,
+}
+
+/// The entry that a name in `clients` refers to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RuleClientId {
+    /// An entry of `endpoints`.
+    Endpoint(ExternalId),
+    /// A container on the proxy's node, such as a VPN server, whose users arrive with its address.
+    Service(ServiceId),
 }
 
 /// An HTML file that HAProxy sends in place of a server's response.

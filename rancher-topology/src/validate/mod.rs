@@ -3,6 +3,7 @@
 //! Start with [`validate()`]. It runs the general and product-specific lint sets, and applies the `allow` entries.
 //! A [`Validator`] also runs your own lints, and takes a [`Document`].
 
+mod anchors;
 mod environments;
 mod example;
 mod mend;
@@ -194,6 +195,7 @@ fn report(
     let allowances = document.allowances();
     let mut used = vec![false; allowances.len()];
     let mut report = Report { findings: refused, ..Report::default() };
+    anchors::keep_inherited(document, &mut found);
     drop_fixes_of_derived(document, &mut found);
     for finding in found {
         let silenced = allowances.iter().position(|allow| silences(allow, &finding));

@@ -85,3 +85,32 @@ fn the_helps_of_each_example_lead_to_no_findings() {
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
+
+#[test]
+fn a_help_that_adds_to_the_value_of_an_anchor_repeats_that_value() {
+    let help = |own_keys: &str| {
+        let report = validate(&complete(&format!(
+            "x-app: &app {{image: 'app:1.0.0', placement: node, traffic-to: ['internet:443', {{to: cache, scope: own-node}}]}}
+services:
+  cache: {{image: 'cache:1.0.0', placement: node, listen: 7000}}
+  web: {{<<: *app, environment: {{SMTP_URL: 'smtp://mail.example.net:587'}}{own_keys}}}
+"
+        )));
+        report
+            .findings
+            .into_iter()
+            .find(|finding| finding.id == "undeclared-connection")
+            .unwrap()
+            .help
+            .unwrap()
+    };
+    let advice = "add `internet:587` to `traffic-to` of `web`";
+    assert_eq!(help(", traffic-to: 'internet:443'"), advice);
+    assert_eq!(
+        help(""),
+        format!(
+            "{advice}. `web` has `traffic-to` from an anchor, and its own key replaces that value, \
+             so repeat `internet:443`, `{{to: cache, scope: own-node}}` there"
+        )
+    );
+}

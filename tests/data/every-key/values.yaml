@@ -62,7 +62,7 @@ values:
   Host: {address: [10.0.1.77], public: [203.0.113.99], ssh: [deploy@box.example.com], zone: [hall-2], index: [7], mesh-address: [10.213.0.7]}
   NodeMesh: {cidr: [10.77.0.0/16], port: [51830]}
   Access: {read-buckets: [shop-assets], write-buckets: [shop-uploads]}
-  DataDisk: {size: [200], mount: [/mnt/data], snapshots: [3]}
+  DataDisk: {size: [200], mount: [/mnt/data], snapshots: [3], iops: [4000], throughput: [250]}
   External: {addresses: [192.0.2.0/24], host: [other.example.com], ports: [465]}
   TrafficToMapping: {to: ["internet:587"], through: ["front:7000"]}
   SecurityGroup: {inbound: [[{port: 25/tcp, from: 10.0.9.0/24}]], outbound: [[{port: 25/tcp, to: internet}]], id: [sg-0123456789abcdef0]}
@@ -82,6 +82,7 @@ values:
     create-as: [mysql-8.4, mysql-8.0, postgres-16, redis-7.0]
     instance-type: [db.m7g.large, cache.m7g.large]
     storage: [200]
+    max-storage: [500]
     max-connections: [5]
     character-set: [latin1]
     backup-days: [3]
@@ -145,6 +146,7 @@ values:
     time-limit: [10m]
     update-delay: [15s]
     requires: [db, site, manager, store]
+    works-without: [store, mail]
     health: [{probe: {http: {port: 7000, path: /up}}}]
     volumes: ["another:/another"]
     volume-owner: ["999:999"]
@@ -240,7 +242,7 @@ exceptions:
     Document.environments: each other key is also tried in an environment
     NodeMesh.kind: it has only one value
     Build BuildSecret: only `deploy` builds, and no rendered file depends on the source; `build.rs` tests each key
-    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductMembers ProductPasswords ProductSetting
+    ? Document.products Product ProductPort ProductSizes ProductData ProductAnnounce ProductPeers ProductLimit ProductFile ProductReady ProductCheck ProductActive ProductReplication ProductVersions ProductFault PackagedVersion ProductBackup ProductMembers ProductPasswords ProductSetting CheckedSetting ProductPitfall RoleRequirement
     : they are facts about a program, which apply by the settings of a service; `products/needs.rs` tests each column
   # The walk does not try these where a file lacks them.
   places:

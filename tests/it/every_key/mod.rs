@@ -52,8 +52,10 @@ fn findings(report: &Report) -> BTreeSet<(&'static str, String)> {
 
 /// The outputs, and `answers`. The cheap ones come first, because one difference is enough.
 /// The docs repeat most keys, so they count only for prose.
-const RESULTS: [&str; 9] =
-    ["answers", "compose", "iptables", "systemd", "terraform", "rancher", "probe", "install", "ansible"];
+/// Without `install`, an output has its plain form, which leaves out some keys.
+const RESULTS: [&str; 8] =
+    ["answers", "compose", "iptables", "systemd", "terraform", "rancher", "probe", WITH_INSTALLER];
+const WITH_INSTALLER: &str = "compose iptables systemd install ansible";
 
 fn result(report: &Report, name: &'static str) -> String {
     if name == "answers" {
@@ -74,10 +76,11 @@ fn result(report: &Report, name: &'static str) -> String {
             simulation.zone_ids().map(|zone| simulation.failure_name(Failure::Zone(zone))).collect();
         return format!("{:?} {zones:?} {:?}", rows.collect::<Vec<_>>(), simulation.search_losses(50));
     }
-    let rendered = match render_report(report, &TEMPLATES, &Selection { only: vec![name], node: None }) {
-        Ok(rendered) => rendered.unwrap(),
-        Err(error) => return error.to_string(),
-    };
+    let rendered =
+        match render_report(report, &TEMPLATES, &Selection { only: name.split(' ').collect(), node: None }) {
+            Ok(rendered) => rendered.unwrap(),
+            Err(error) => return error.to_string(),
+        };
     let mut text = rendered.notes.concat();
     // The page has the text of the topology file.
     for (path, file) in rendered.tree.iter().filter(|(path, _)| !path.as_str().ends_with("index.html")) {

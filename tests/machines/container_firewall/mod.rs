@@ -219,3 +219,20 @@ fn long_watch_sends_a_blocked_connection_with_its_missing_line() {
     site.cluster.watch(&["n-1"], 7);
     assert_says(hook.texts().last().unwrap(), "RESOLVED");
 }
+
+#[test]
+fn a_site_is_only_for_the_container_in_its_clients() {
+    let site = Site::new(System::Debian12, 1, "1");
+    let more = "    clients: vpn
+  vpn: {image: 'lab/web:1', stop-signal: SIGKILL}
+  tool: {image: 'lab/web:1', stop-signal: SIGKILL, traffic-to: sites}
+";
+    site.cluster.deploy(&format!("container-firewall: enforce\n{}{more}", site.file("1")), "");
+    let answer_for = |container: &str| {
+        let request = r"printf 'GET / HTTP/1.0\r\nHost: shop.test\r\n\r\n'; sleep 2";
+        site.cluster.run("n-1", &format!("({request}) | docker exec -i {container} /busybox nc -w5 10.50.1.11 80"))
+    };
+    assert_says(&answer_for("vpn"), "200 OK");
+    assert_says(&answer_for("tool"), "403");
+    assert_says(&site.answers(&site.addresses).concat(), "403");
+}

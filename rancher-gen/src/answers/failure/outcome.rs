@@ -105,11 +105,8 @@ fn requires_hint(simulation: &Simulation<'_>, outcome: &Outcome) -> Option<Strin
             }
             _ => return None,
         };
-        let is_decided = flow.is_from_product(topology)
-            || topology[client].traffic_to.iter().any(|traffic| {
-                traffic.span == flow.span
-                    && topology[client].works_without.contains(topology.server_name(traffic))
-            });
+        let mut entries = topology[client].traffic_to.iter().filter(|traffic| traffic.span == flow.span);
+        let is_decided = entries.any(|traffic| topology.is_dependency_decided(client, traffic));
         (is_declared(client) && !is_decided && is_lost(server) && !is_lost(Thing::Service(client))).then(
             || {
                 let (client, server) = (&topology[client].name, flow.server.name(topology));

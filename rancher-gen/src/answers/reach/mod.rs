@@ -2,6 +2,9 @@
 
 mod words;
 
+use std::collections::BTreeSet;
+
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::flow::ConnectionEndpoint;
@@ -258,7 +261,7 @@ pub(crate) fn ask(
 ) -> Result<Reached, InvalidQuestion> {
     let topology = analysis.topology;
     let clients = named(topology, from)?;
-    let (answer, remarks) = match named(topology, to) {
+    let (mut answer, mut remarks) = match named(topology, to) {
         Ok(servers) => {
             let mut remarks = Vec::new();
             if topology.has_domain(to) {
@@ -283,6 +286,16 @@ pub(crate) fn ask(
         let help = "an endpoint can always reach itself, because no rule applies";
         return Err(InvalidQuestion::new(format!("`{from}` and `{to}` are the same endpoint"), help));
     }
+    if answer.asked.is_none() && answer.verdict() == Verdict::Yes {
+        let closed = answer.alike.extract_if(.., |alike| is_closed_port_of_members(topology, alike));
+        let ports: BTreeSet<Ports> = closed.filter_map(|alike| alike.ports).collect();
+        if !ports.is_empty() {
+            let ports = ports.iter().join(", ");
+            remarks.push(format!(
+                "the ports for the members and operators of `{to}` are closed to `{from}`: {ports}"
+            ));
+        }
+    }
     Ok(Reached {
         from: from.to_owned(),
         to: to.to_owned(),
@@ -295,6 +308,21 @@ pub(crate) fn ask(
             "a node's firewall filters only inbound packets, so connections leave the node without an outbound rule",
         ),
     })
+}
+
+/// True if a port is blocked that no client of the server uses, so that advice to open it would be wrong.
+fn is_closed_port_of_members(topology: &Topology, alike: &Alike) -> bool {
+    let service = |end: &ReachEndpoint| match end {
+        ReachEndpoint::End(ConnectionEndpoint::Instance(id)) => Some(topology[*id].service),
+        _ => None,
+    };
+    let [client, server] = alike.first_pair.each_ref().map(service);
+    let (Some(server), Some(ports)) = (server, alike.ports) else { return false };
+    let Some(product) = &topology[server].product else { return false };
+    alike.verdict == Verdict::No
+        && client.is_none_or(|client| !product.members.contains(&client))
+        && topology[server].listen.contains(&ports)
+        && !topology[server].client_ports().any(|open| open.range.overlaps(ports.range))
 }
 
 /// True if an open path lacks an outbound rule, or if the answer lists only the ports of such rules.

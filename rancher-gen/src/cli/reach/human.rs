@@ -78,11 +78,8 @@ fn missing(file: &str, way: &OneWay, out: &mut String) {
         let line = change.place.map_or_else(String::new, |place| format!(" ({file}:{})", place.line));
         let _ = writeln!(out, "    in {}{line}:\n      {}", change.to, change.line);
         if !change.with.is_empty() {
-            let _ = writeln!(
-                out,
-                "    and, to keep the current defaults:\n      {}",
-                change.with.join("\n      ")
-            );
+            let _ =
+                writeln!(out, "    and, to keep what it has now:\n      {}", change.with.join("\n      "));
         }
     }
     for note in &way.notes {

@@ -14,8 +14,6 @@ pub(super) struct Address {
     pub(super) protocol: Option<Protocol>,
     /// The default port of a URL's scheme.
     pub(super) scheme_port: Option<u16>,
-    /// True if the port is only the default of a URL's scheme.
-    pub(super) is_default_port: bool,
     /// True if the word has no port, so that any port comes from another word or variable.
     pub(super) is_bare: bool,
     /// True if a URL or the name of the setting shows that this is a host.
@@ -72,7 +70,6 @@ impl Address {
             port,
             protocol,
             scheme_port: None,
-            is_default_port: false,
             is_bare: false,
             is_host: true,
             line: 1,
@@ -195,20 +192,19 @@ fn in_word(word: &str) -> Vec<Address> {
     } else {
         (default.is_some() || schemes().any(|own| own == "tcp")).then_some(Protocol::Tcp)
     };
-    let address = |port: Option<u16>, is_default_port| Address {
+    let address = |port: Option<u16>| Address {
         is_bare: port.is_none(),
         scheme_port: default,
         host: host.to_owned(),
         port,
         protocol,
-        is_default_port,
         is_host: scheme.is_some(),
         line: 0,
     };
     if ports.is_empty() {
-        return vec![address(default, default.is_some())];
+        return vec![address(default)];
     }
-    ports.into_iter().rev().map(|port| address(Some(port), false)).collect()
+    ports.into_iter().rev().map(|port| address(Some(port))).collect()
 }
 
 /// Returns the port in the words after a host in `line`: `-p 5432`, `port: 5432`, or a number directly after an address.

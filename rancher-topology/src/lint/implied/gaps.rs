@@ -19,7 +19,7 @@ use crate::policy::{
 use crate::product::named_or_recognised;
 use crate::scalar::{Ports, Protocol};
 use crate::topology::external::is_private;
-use crate::topology::{External, NodeId, PoolId, ServiceId, ServiceNetwork};
+use crate::topology::{External, NodeId, PoolId, ServiceId};
 
 /// The default ports of Squid and apt-cacher-ng. A client with such a connection needs no other one for HTTP.
 const PROXIES: [u16; 2] = [3128, 3142];
@@ -67,9 +67,14 @@ impl<'c> Gaps<'c> {
     }
 
     /// Returns whether the container firewall blocks a connection. It knows only the flows of the client's network namespace.
+    ///
+    /// The rendered rules cannot answer this, because they have addresses, and a text often has only a name.
     fn is_confined(&self, client: FlowEndpoint, connection: &Connection) -> bool {
         let topology = self.cx.topology;
         let FlowEndpoint::Service(client) = client else { return false };
+        if !topology.confines(client) {
+            return false;
+        }
         // A service often has its own address only to pass it on.
         let has_port = |product: &Product| product.ports.iter().any(|port| port.is_among(connection.port));
         let may_be_own = matches!(connection.server, FlowEndpoint::Pool(_))
@@ -93,8 +98,7 @@ impl<'c> Gaps<'c> {
             };
             self.is_declared(sharer, connection) || self.cx.flows.from(sharer).any(leads_there)
         };
-        topology.confines(client)
-            && !topology.services_in_namespace(topology.namespace_service(client)).any(allows)
+        !topology.services_in_namespace(topology.namespace_service(client)).any(allows)
     }
 
     /// Returns whether `internet` covers the server of a connection. It never covers a node.
@@ -325,7 +329,7 @@ impl<'c> Gaps<'c> {
             return None;
         };
         ids.iter().copied().find(|id| {
-            topology[topology.namespace_service(*id)].network != ServiceNetwork::Host
+            !topology.is_in_host_network(*id)
                 && (topology[*id].listen.is_empty() || self.is_gap(client, connection))
         })
     }

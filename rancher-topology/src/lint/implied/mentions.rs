@@ -19,8 +19,9 @@ pub(super) struct Mention<'t> {
 impl Mention<'_> {
     /// Returns whether the file itself gives the host's name a meaning, as an `upstream` of nginx does.
     pub(super) fn is_defined_in_file(&self) -> bool {
-        let text = self.file.and_then(|file| file.text.as_deref()).filter(|_| self.address.is_default_port);
-        text.is_some_and(|text| text.contains(&format!("upstream {}", self.address.host)))
+        let Address { host, port, scheme_port, .. } = &self.address;
+        let Some(text) = self.file.and_then(|file| file.text.as_deref()) else { return false };
+        port.is_some() && port == scheme_port && text.contains(&format!("upstream {host}"))
     }
 
     /// Adds the line of a file to a finding.

@@ -104,7 +104,7 @@ impl<'c> Listeners<'c> {
         if let Some(node) = address.host.parse().ok().and_then(|ip| self.by_outer_address.get(&ip)) {
             return self.outer_address(client, *node, mention);
         }
-        let has_own_network = topology[topology.namespace_service(client)].network != ServiceNetwork::Host;
+        let has_own_network = !topology.is_in_host_network(client);
         let named =
             servers.named(&address.host).iter().find(|id| topology[**id].name.as_str() == address.host);
         match (named, servers.host(address)) {
@@ -339,7 +339,7 @@ impl<'c> Listeners<'c> {
             published.map(|own| own.container.first()).or(address.port).or(listened).unwrap_or_default();
         let on_node = published.map_or(inside, |own| own.host.first());
         let is_elsewhere = is_elsewhere(cx, client, server);
-        let is_on_host = topology[topology.namespace_service(client)].network == ServiceNetwork::Host;
+        let is_on_host = topology.is_in_host_network(client);
         if !is_elsewhere && resolves(topology, FlowEndpoint::Service(client), server) {
             return advice_to_write(name, inside, address);
         }

@@ -1,5 +1,7 @@
 //! Reports packets to a multicast group that its members never get.
 
+use itertools::Itertools as _;
+
 use super::gaps::covers;
 use super::servers::entry;
 use crate::diagnostic::{Diagnostic, Edit, Severity};
@@ -7,7 +9,7 @@ use crate::document::Provider;
 use crate::fix::word;
 use crate::flow::{Flow, FlowEndpoint};
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::{ServiceId, ServiceNetwork, Topology};
+use crate::topology::ServiceId;
 
 macro_rules! with_traffic {
     ($entries:literal) => {
@@ -59,7 +61,7 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
     if *topology.network.provider == Provider::Aws {
         return Some(finding.why("a VPC carries no multicast and no broadcast").help(unicast));
     }
-    if !is_in_host_network(topology, sender) {
+    if !topology.is_in_host_network(sender) {
         return Some(
             finding
                 .why("they stay in the container's own network")
@@ -67,10 +69,7 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
         );
     }
     let is_elsewhere = |listener: ServiceId| {
-        topology[listener]
-            .placement
-            .iter()
-            .any(|node| topology[sender].placement.iter().any(|own| own != node))
+        !topology[listener].placement.iter().chain(&topology[sender].placement).all_equal()
     };
     let is_declared = |listener| {
         cx.flows
@@ -82,9 +81,9 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
         .filter(|id| topology[*id].listen.iter().any(|ports| covers(*ports, flow.ports)));
     let listener = listeners
         .filter(|id| is_elsewhere(*id))
-        .find(|id| !is_in_host_network(topology, *id) || !is_declared(*id))?;
+        .find(|id| !topology.is_in_host_network(*id) || !is_declared(*id))?;
     let listener_name = &topology[listener].name;
-    if !is_in_host_network(topology, listener) {
+    if !topology.is_in_host_network(listener) {
         let help = format!("write `network: host` in `{listener_name}`, or {unicast}");
         return Some(finding.why("Docker passes no multicast to a published port").help(help));
     }
@@ -95,8 +94,4 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
             .help(format!("add `{entry}` to `traffic-to` of `{name}`"))
             .suggest(vec![Edit::append(None, ["services", name, "traffic-to"], [word(&entry)])]),
     )
-}
-
-fn is_in_host_network(topology: &Topology, service: ServiceId) -> bool {
-    topology[topology.namespace_service(service)].network == ServiceNetwork::Host
 }

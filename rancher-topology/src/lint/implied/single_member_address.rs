@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::gaps::Gaps;
 use super::mentions::{Mention, mentions};
-use super::servers::Host;
+use super::servers::{Host, Servers};
 use crate::diagnostic::Severity;
 use crate::document::Quorum;
 use crate::flow::FlowEndpoint;
@@ -44,21 +43,17 @@ pub(super) const LINT: Lint = Lint {
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
-    let gaps = std::cell::LazyCell::new(|| Gaps::of(cx));
+    let servers = std::cell::LazyCell::new(|| Servers::of(topology));
     // A job is run again, and often has to address one member.
     for client in topology.service_ids().filter(|id| !topology[*id].is_job()) {
         let mut known: BTreeMap<ServiceId, (Mention<'_>, BTreeSet<NodeId>)> = BTreeMap::new();
         for mention in mentions(cx, client).into_iter().filter(|mention| mention.address.port.is_some()) {
-            let Some(host @ (Host::Node(_) | Host::Members(_))) = gaps.servers.host(&mention.address) else {
+            let Some(host @ (Host::Node(_) | Host::Members(_))) = servers.host(&mention.address) else {
                 continue;
             };
-            let Some(connection) = gaps.servers.connections(&host, &mention.address).pop() else { continue };
+            let Some(connection) = servers.connections(&host, &mention.address).pop() else { continue };
             let FlowEndpoint::Service(server) = connection.server else { continue };
-            known
-                .entry(server)
-                .or_insert((mention, BTreeSet::new()))
-                .1
-                .extend(gaps.servers.nodes_of(&connection));
+            known.entry(server).or_insert((mention, BTreeSet::new())).1.extend(servers.nodes_of(&connection));
         }
         for (id, (mention, nodes)) in known {
             let server = &topology[id];

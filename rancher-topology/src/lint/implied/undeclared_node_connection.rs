@@ -13,7 +13,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 use crate::policy::allows_aws;
 use crate::provider::arn::ecr_repository;
 use crate::scalar::{Image, PortNumber, Protocol};
-use crate::topology::{NodeId, PoolId, ServiceId, ServiceNetwork};
+use crate::topology::{NodeId, PoolId, ServiceId};
 
 pub(super) const LINT: Lint = Lint {
     id: "undeclared-node-connection",
@@ -242,7 +242,7 @@ fn without_collector(gaps: &Gaps<'_>, id: ServiceId, address: &Address, span: Sp
         return None;
     }
     let is_bound = |own: ServiceId| {
-        let is_on_host = topology[topology.namespace_service(own)].network == ServiceNetwork::Host;
+        let is_on_host = topology.is_in_host_network(own);
         topology[own].publish.iter().any(|publish| publish.host.contains(port))
             || is_on_host && topology[own].listen.iter().any(|ports| ports.range.contains(port))
     };

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::flow::{FlowEndpoint, Route, resolves};
 use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::scalar::{Ports, Protocol};
-use crate::topology::{ServiceId, ServiceNetwork, Traffic};
+use crate::topology::{ServiceId, Traffic};
 
 pub(super) const LINT: Lint = Lint {
     id: "container-address-unknown",
@@ -61,7 +61,7 @@ fn finding(cx: &Context, client: FlowEndpoint, traffic: &Traffic) -> Option<Diag
     let (server, ports) = *unknown.first()?;
     let owner = topology.namespace_service(server);
     let on_host = match client {
-        FlowEndpoint::Service(id) => topology[topology.namespace_service(id)].network == ServiceNetwork::Host,
+        FlowEndpoint::Service(id) => topology.is_in_host_network(id),
         _ => true,
     };
     let client_name = client.name(topology);

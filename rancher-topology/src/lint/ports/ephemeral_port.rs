@@ -6,7 +6,7 @@ use crate::document::ProductPort;
 use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::product::named_or_recognised;
 use crate::scalar::{PortRange, Publish};
-use crate::topology::{ServiceId, ServiceNetwork};
+use crate::topology::ServiceId;
 
 /// The default of `net.ipv4.ip_local_port_range`. Before Linux 4.2 it ended at 61000.
 const EPHEMERAL: (u16, u16) = (32768, 60999);
@@ -81,7 +81,7 @@ fn is_usual(cx: &Context, id: ServiceId, socket: &Socket) -> bool {
 /// Returns the sockets that a service binds in the host network.
 pub(super) fn node_sockets(cx: &Context, id: ServiceId) -> Vec<Socket> {
     let topology = cx.topology;
-    let on_the_host = topology[topology.namespace_service(id)].network == ServiceNetwork::Host;
+    let on_the_host = topology.is_in_host_network(id);
     let listens = stated_listens(cx, id).filter(|_| on_the_host);
     listens.chain(published(topology, id)).collect()
 }

@@ -7,7 +7,7 @@ use crate::document::Service;
 use crate::fix::{list, word};
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::{Everywhere, ListenSetting, Place, listen_settings};
-use crate::topology::{EnvironmentValue, ServiceId, ServiceNetwork};
+use crate::topology::{EnvironmentValue, ServiceId};
 
 pub(super) const LINT: Lint = Lint {
     id: "listen-address-absent",
@@ -42,7 +42,7 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for id in cx.topology.service_ids().take(cx.document.services.len()) {
-        if cx.topology[cx.topology.namespace_service(id)].network == ServiceNetwork::Host {
+        if cx.topology.is_in_host_network(id) {
             continue;
         }
         let Some((name, written)) = cx.document.services.get_index(id.position()) else { continue };

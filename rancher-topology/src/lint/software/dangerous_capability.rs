@@ -3,7 +3,6 @@
 use crate::diagnostic::Severity;
 use crate::lint::edit::take_out;
 use crate::lint::{Context, Findings, Found, Lint};
-use crate::topology::ServiceNetwork;
 
 pub(super) const LINT: Lint = Lint {
     id: "dangerous-capability",
@@ -28,7 +27,7 @@ services:
 
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     for ((name, written), id) in cx.document.services.iter().zip(cx.topology.service_ids()) {
-        let is_on_host = cx.topology[cx.topology.namespace_service(id)].network == ServiceNetwork::Host;
+        let is_on_host = cx.topology.is_in_host_network(id);
         for capability in &written.cap_add {
             let power = match capability.trim().to_ascii_uppercase().trim_start_matches("CAP_") {
                 "ALL" | "SYS_MODULE" => "load code into the node's kernel",

@@ -129,8 +129,7 @@ fn open_ports(host: &Host, args: &Args) -> Result<(Vec<OpenPort>, Closed), Failu
 /// Returns true if the rules have chains of Docker or Kubernetes, but no nat table.
 fn hides_published_ports(host: &Host) -> bool {
     let mut filters = host.rules.iter().filter_map(|rules| rules.tables.get("filter"));
-    let chains = ["DOCKER", "DOCKER-USER", "KUBE-FORWARD", "KUBE-SERVICES"];
-    filters.any(|filter| chains.iter().any(|name| filter.chains.contains_key(*name)))
+    filters.any(crate::read::host::publishes_ports)
         && !host.rules.iter().any(|rules| rules.tables.contains_key("nat"))
 }
 

@@ -9,7 +9,7 @@ use rancher_topology::document::{ContainerFirewall, Provider};
 use rancher_topology::flow::{Flow, FlowEndpoint, Reason, Wire};
 use rancher_topology::policy::{EffectiveGroup, EffectiveRule, Member, RulePeer};
 use rancher_topology::scalar::{Ports, Traffic};
-use rancher_topology::topology::{ListenerRule, NodeId, Origin};
+use rancher_topology::topology::{ListenerRule, NodeId, Origin, ServiceId};
 use serde::Serialize;
 
 use super::encryption::{self, NodeServer};
@@ -84,13 +84,14 @@ pub(super) fn page<'s>(cx: &Context<'_>, sites: &'s [SiteRow]) -> AccessPage<'s>
         rows.extend(rows_of_group(cx, group, &arriving.flatten().copied().collect::<Vec<_>>()));
     }
     rows.sort_by_key(|row| row.audience);
+    let confines = *topology.container_firewall == ContainerFirewall::Enforce;
     AccessPage {
         sites,
         rows,
-        confines: *topology.container_firewall == ContainerFirewall::Enforce,
+        confines,
         reports: *topology.container_firewall == ContainerFirewall::Report,
         is_on_aws: *topology.network.provider == Provider::Aws,
-        containers: containers(cx),
+        containers: if confines { containers(cx) } else { Vec::new() },
         exceptions: exceptions(topology),
     }
 }
@@ -101,25 +102,34 @@ fn containers(cx: &Context<'_>) -> Vec<ContainerRow> {
     for id in
         topology.service_ids().filter(|id| topology[*id].is_container() && !topology[*id].kind.is_tunnel())
     {
-        let mut ports_of: IndexMap<&str, IndexSet<_>> = IndexMap::new();
-        for flow in cx.flows.from(FlowEndpoint::Service(id)).filter(|flow| flow.has_known_ports(topology)) {
-            ports_of.entry(flow.server.name(topology)).or_default().insert(flow.ports);
-        }
-        let servers = match (topology.why_unconfined(id), topology.namespace_service(id)) {
-            (Some(cause), _) => vec![format!("anything: it {}", cause.replace('`', ""))],
-            (None, owner) if owner != id => {
-                let shared = format!("whatever {} may, whose network it shares", topology[owner].name);
-                declared_servers(&ports_of).chain([shared]).collect()
-            }
-            (None, _) => declared_servers(&ports_of).collect(),
+        let servers = match topology.why_unconfined(id) {
+            Some(cause) => vec![format!("anything: it {}", cause.replace('`', ""))],
+            None => allowed_servers(cx, id),
         };
         rows.push(ContainerRow { name: topology[id].name.to_string(), servers });
     }
     rows
 }
 
-fn declared_servers(ports_of: &IndexMap<&str, IndexSet<Ports>>) -> impl Iterator<Item = String> {
-    ports_of.iter().map(|(server, ports)| format!("{server} on {}", many::listed(ports)))
+/// The firewall sees only a network namespace, so a service may also open the connections of those that share it.
+fn allowed_servers(cx: &Context<'_>, id: ServiceId) -> Vec<String> {
+    let topology = cx.topology;
+    let owner = topology.namespace_service(id);
+    let clients: IndexSet<ServiceId> =
+        topology[id].placement.iter().flat_map(|node| topology.namespace_members(owner, *node)).collect();
+    let mut ports_of: IndexMap<&str, IndexSet<Ports>> = IndexMap::new();
+    for flow in clients.into_iter().flat_map(|client| cx.flows.from(FlowEndpoint::Service(client))) {
+        if !flow.has_known_ports(topology) {
+            continue;
+        }
+        let database = match flow.server {
+            FlowEndpoint::LoadBalancer(proxy) => topology.database_behind(proxy),
+            _ => None,
+        };
+        let server = database.map_or(flow.server.name(topology), |database| database.name.as_str());
+        ports_of.entry(server).or_default().insert(flow.ports);
+    }
+    ports_of.iter().map(|(server, ports)| format!("{server} on {}", many::listed(ports))).collect()
 }
 
 /// Rules that differ only in their source share a row.

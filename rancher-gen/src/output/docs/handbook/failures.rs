@@ -242,10 +242,8 @@ fn loose_clients(simulation: &Simulation<'_>, outcome: &Outcome) -> Vec<Thing> {
         let client = &topology[*id];
         let is_gone =
             |thing, server| is_lost(thing) || cut_off.contains(&(FlowEndpoint::Service(*id), server));
-        let mut undecided = client.traffic_to.iter().filter(|traffic| {
-            !client.is_from_product(traffic.span)
-                && !client.works_without.contains(topology.server_name(traffic))
-        });
+        let mut undecided =
+            client.traffic_to.iter().filter(|traffic| !topology.is_dependency_decided(*id, traffic));
         undecided.any(|traffic| match &traffic.to {
             TrafficTarget::Services(servers) => servers.iter().all(|server| {
                 server != id && is_gone(Thing::Service(*server), FlowEndpoint::Service(*server))

@@ -12,6 +12,7 @@ const MOST_LISTED: usize = 30;
 pub(super) struct Findings {
     listed: Vec<FindingRow>,
     more: usize,
+    most_listed: usize,
     /// The errors and warnings that `allow` accepts.
     accepted: Vec<AcceptedRow>,
 }
@@ -50,6 +51,7 @@ pub(super) fn of(report: Option<&Report>) -> Findings {
     Findings {
         listed: rows.collect(),
         more: findings.len().saturating_sub(MOST_LISTED),
+        most_listed: MOST_LISTED,
         accepted: accepted.sorted().collect(),
     }
 }

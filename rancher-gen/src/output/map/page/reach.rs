@@ -79,10 +79,7 @@ fn steps(group: &Group, way: &OneWay) -> Vec<Vec<Cell>> {
             Cell::Code { code: change.line.clone() },
         ];
         if !change.with.is_empty() {
-            row.extend([
-                "and, to keep the current defaults:".into(),
-                Cell::Code { code: change.with.join("\n") },
-            ]);
+            row.extend(["and, to keep what it has now:".into(), Cell::Code { code: change.with.join("\n") }]);
         }
         rows.push(row);
     }

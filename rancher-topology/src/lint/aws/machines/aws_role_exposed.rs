@@ -54,8 +54,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for id in public_services(cx) {
         let service = &topology[id];
-        let is_on_host =
-            topology[topology.namespace_service(id)].network == ServiceNetwork::Host && !service.is_in_pods();
+        let is_on_host = topology.is_in_host_network(id) && !service.is_in_pods();
         let pools: BTreeSet<PoolId> = service.placement.iter().map(|node| topology[*node].pool).collect();
         let mut open = pools.into_iter().filter(|pool| is_on_host || topology.metadata_hops(*pool) > 1);
         let Some((pool, stake)) = open.find_map(|pool| Some((pool, at_stake(cx, id, pool)?))) else {

@@ -1,0 +1,31 @@
+//! Completes the advice that adds to a value which a service or pool has from an anchor.
+
+use itertools::Itertools as _;
+
+use crate::diagnostic::{Diagnostic, Edit};
+use crate::document::Document;
+
+/// Names the inherited entries that a new key would drop.
+pub(super) fn keep_inherited(document: &Document, findings: &mut [Diagnostic]) {
+    let inherited = document.inherited_values();
+    for finding in findings {
+        let (Some(fix), Some(help)) = (&finding.fix, &mut finding.help) else { continue };
+        for place @ [_, name, key] in fix.edits.iter().filter_map(extended_value).unique() {
+            let Some(entries) = inherited.get(&place) else { continue };
+            let entries = entries.iter().map(|entry| format!("`{entry}`")).join(", ");
+            *help = format!(
+                "{help}. `{name}` has `{key}` from an anchor, and its own key replaces that value, so repeat {entries} there"
+            );
+        }
+    }
+}
+
+/// Returns the section, the name and the key of the value that an edit changes only in part.
+fn extended_value(edit: &Edit) -> Option<[&str; 3]> {
+    let keys = match edit {
+        Edit::Append { within: None, keys, .. } => keys,
+        Edit::Set { within: None, keys, .. } if keys.len() > 3 => keys,
+        _ => return None,
+    };
+    Some(keys.first_chunk::<3>()?.each_ref().map(String::as_str))
+}
