@@ -245,6 +245,11 @@ impl Diagnostic {
         self
     }
 
+    /// Makes this finding of a lint for errors a warning.
+    pub(crate) fn into_warning(self) -> Self {
+        self.warning_if(true)
+    }
+
     /// Adds a secondary label.
     #[must_use]
     pub fn also(mut self, span: Span, text: impl Into<String>) -> Self {

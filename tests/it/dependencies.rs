@@ -1,4 +1,4 @@
-//! What a failure takes down without a written `requires`.
+//! The effects of a failure without a written `requires`.
 
 use itertools::Itertools as _;
 use rancher_gen::review::Review;
@@ -132,5 +132,29 @@ fn the_handbook_lists_the_connections_of_a_shared_network_for_each_of_its_servic
         let mut rows = file(&tree, "docs/access.md").lines();
         let row = rows.find(|row| row.starts_with(&format!("| {service} |"))).unwrap();
         assert!(row.contains("db on 5432/tcp") && row.contains("internet on 443/tcp"), "{row}");
+    }
+}
+
+#[test]
+fn a_review_shows_changes_that_are_in_no_file_of_a_node_and_a_site_that_opens() {
+    let site = "domain: shop.example.com, listen: 3000";
+    let in_two_zones = |keys: &str| {
+        let hosts = "front: {address: 10.0.0.2, zone: a}, back: {address: 10.0.0.3, zone: b}, spare: {address: 10.0.0.4, zone: b}";
+        shop(keys)
+            .edited("front: 10.0.0.2, back: 10.0.0.3", hosts)
+            .edited("back, listen: 8080", "[back, spare], listen: 8080, publish: '8080:8080'")
+    };
+    for (old, new, expected) in [
+        (shop("traffic-to: api"), shop("traffic-to: api, requires: api"), "a failure of back takes down web"),
+        (
+            in_two_zones("traffic-to: api"),
+            in_two_zones("traffic-to: api, requires: api"),
+            "zone b takes down web",
+        ),
+        (shop("traffic-to: db"), shop("traffic-to: db, works-without: db"), "web now works without db"),
+        (shop(&format!("{site}, clients: admins")), shop(site), "shop.example.com becomes public"),
+    ] {
+        let review = Review::between(&validate(&old), &validate(&new)).unwrap().unwrap().to_markdown();
+        assert!(review.contains("the topologies differ") && review.contains(expected), "{review}");
     }
 }

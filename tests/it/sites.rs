@@ -45,7 +45,14 @@ fn a_container_can_be_a_client_only_beside_the_single_proxy() {
 
     has(&findings(&format!("container-firewall: off\n{text}")), "`vpn` has no address of its own");
     let two_proxies = text.edited("hosts: {", "hosts: {shop-2: {address: 10.0.0.3, public: 203.0.113.18}, ");
-    has(&findings(&two_proxies), "`sites` cannot recognise `vpn`");
+    for unrecognised in [
+        two_proxies,
+        format!("{text}  side: {{image: 'side:1.0.0', network-of: vpn}}\n"),
+        format!("{text}load-balancers: {{sites: {{behind: office}}}}\n"),
+        format!("{text}load-balancers: {{sites: {{trusted-proxies: 10.0.0.0/8}}}}\n"),
+    ] {
+        has(&findings(&unrecognised), "`sites` cannot recognise `vpn`");
+    }
 }
 
 #[test]

@@ -6,11 +6,11 @@ use std::fmt;
 use indexmap::IndexMap;
 use rancher_topology::Topology;
 use rancher_topology::change::named::few;
-use rancher_topology::failure::{Failure, Simulation};
+use rancher_topology::failure::{Failure, Simulation, ZoneId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// Nodes or zones, any one of which causes an outage.
+/// An outage, with the nodes or zones that can each cause it alone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -35,6 +35,8 @@ impl fmt::Display for SinglePointOfFailure {
 struct Outage {
     failed: String,
     is_zone: bool,
+    /// The failed zone, or the failed node's zone.
+    zone: Option<ZoneId>,
     lost: String,
     is_certain: bool,
 }
@@ -52,12 +54,12 @@ pub(super) fn new_single_points(old: &Topology, new: &Topology) -> Vec<SinglePoi
     let by_nodes: BTreeSet<_> = after
         .iter()
         .filter(|outage| !outage.is_zone)
-        .map(|outage| (&outage.lost, outage.is_certain))
+        .map(|outage| (outage.zone, &outage.lost, outage.is_certain))
         .collect();
     let mut losses: IndexMap<(&String, bool), Vec<String>> = IndexMap::new();
     for outage in &after {
-        let Outage { failed, is_zone, lost, is_certain } = outage;
-        let is_implied = *is_zone && by_nodes.contains(&(lost, *is_certain));
+        let Outage { failed, is_zone, zone, lost, is_certain } = outage;
+        let is_implied = *is_zone && by_nodes.contains(&(*zone, lost, *is_certain));
         if !is_implied && !known.contains(&(failed, lost, *is_certain)) {
             losses.entry((failed, *is_certain)).or_default().push(lost.clone());
         }
@@ -78,12 +80,18 @@ fn outages(topology: &Topology) -> Vec<Outage> {
     for single in simulation.single_losses() {
         for failure in &single.failures {
             let is_zone = matches!(failure, Failure::Zone(_));
+            let zone = match *failure {
+                Failure::Zone(zone) => Some(zone),
+                Failure::Node(node) => simulation.zone_of(node),
+                _ => None,
+            };
             let failed =
                 format!("{}{}", if is_zone { "zone " } else { "" }, simulation.failure_name(*failure));
             for (thing, loss) in single.outcome.lost() {
                 all.push(Outage {
                     failed: failed.clone(),
                     is_zone,
+                    zone,
                     lost: simulation.thing_name(thing),
                     is_certain: loss.certain,
                 });

@@ -25,7 +25,7 @@ use crate::deploy::{self, Interruption, Options, Version};
 use crate::exit::Exit;
 use crate::output::{self, RenderError};
 
-/// What a change opens, breaks and interrupts.
+/// The effects of a change on exposure, findings, outages and data.
 ///
 /// ```
 /// use rancher_gen::review::Review;
@@ -50,7 +50,7 @@ pub struct Review {
     /// The changes to traffic, placement, stored data, quorums and addresses.
     #[serde(flatten)]
     pub changes: NamedChanges,
-    /// The findings that only the new version has, including those that it accepts.
+    /// The findings that only the new version has, including accepted findings.
     pub new_findings: Vec<Finding>,
     /// The findings that only the old version has.
     pub resolved_findings: Vec<Finding>,
@@ -62,6 +62,10 @@ pub struct Review {
     pub availability_unknown: Vec<String>,
     /// The reasons why `deploy` refuses the change without an option.
     pub refusals: Vec<String>,
+    /// Signs that the change is a mistake, such as a site that becomes public.
+    pub warnings: Vec<String>,
+    /// The services that gain or lose an entry of `works-without`.
+    dependencies: Vec<String>,
     /// The services whose image changes, each with both images.
     images: Vec<String>,
     #[serde(flatten)]
@@ -102,15 +106,25 @@ impl Review {
             [(old, before), (new, after)].map(|(topology, tree)| Version::rendered(topology.clone(), tree));
         let plan = deploy::plan(&old_version, &new_version, &Options::default());
         let new_findings = findings::only_in(new_report, old_report);
+        let resolved_findings = findings::resolved(old_report, new_report);
+        let new_single_points_of_failure = failures::new_single_points(old, new);
+        let dependencies = changed_dependencies(old, new);
+        let is_equal = files.is_empty()
+            && new_findings.is_empty()
+            && resolved_findings.is_empty()
+            && new_single_points_of_failure.is_empty()
+            && dependencies.is_empty();
         Ok(Some(Self {
-            exit: exit(&changes, !files.is_empty() || !new_findings.is_empty()),
+            exit: exit(&changes, !is_equal),
             changes: changes.named().clone(),
             new_findings,
-            resolved_findings: findings::resolved(old_report, new_report),
-            new_single_points_of_failure: failures::new_single_points(old, new),
+            resolved_findings,
+            new_single_points_of_failure,
             interruptions: plan.interruptions,
             availability_unknown: plan.unchecked,
             refusals: plan.obstacles.into_iter().map(|obstacle| obstacle.reason).collect(),
+            warnings: if is_equal { Vec::new() } else { plan.warnings },
+            dependencies,
             images: changed_images(old, new),
             files,
             terraform: apply.printed(),
@@ -142,6 +156,7 @@ impl Review {
         let interruptions = self.interruptions.iter().map(|own| format!("{}: {}", own.name, own.reason));
         let mut all = vec![
             Section::verbatim("terraform apply", self.terraform_text.clone()),
+            Section::of_lines("warnings", &self.warnings),
             Section::of_lines("new findings", &self.new_findings),
             Section::of_lines("deploy refuses", &self.refusals),
             Section::of_lines("new single points of failure", &self.new_single_points_of_failure),
@@ -159,6 +174,7 @@ impl Review {
         }
         all.push(Section::of_lines("not compared", &self.unchecked));
         all.extend(self.changes.other_sections.iter().map(|(title, lines)| Section::of_lines(title, lines)));
+        all.push(Section::of_lines("dependencies", &self.dependencies));
         all.push(Section::of_lines("images", &self.images));
         all.push(Section::of_lines("resolved findings", &self.resolved_findings));
         all.extend(self.files.sections());
@@ -179,6 +195,20 @@ fn exit(changes: &Changes, differs_otherwise: bool) -> Exit {
     } else {
         Exit::Uncertain
     }
+}
+
+/// `works-without` changes no rendered file of a node, but it hides outages from `simulate` and from plans.
+fn changed_dependencies(old: &Topology, new: &Topology) -> Vec<String> {
+    let mut lines = Vec::new();
+    for after in &new.services {
+        let Some(before) = old.service_named(&after.name).map(|id| &old[id]) else { continue };
+        for (service, other, phrase) in [(after, before, "now works"), (before, after, "no longer works")] {
+            for server in service.works_without.iter().filter(|name| !other.works_without.contains(name)) {
+                lines.push(format!("{} {phrase} without {server}", after.name));
+            }
+        }
+    }
+    lines
 }
 
 fn changed_images(old: &Topology, new: &Topology) -> Vec<String> {

@@ -12,7 +12,7 @@ use crate::scalar::{Name, Text};
 #[non_exhaustive]
 pub struct CheckedSetting {
     /// The names of the setting: `node.id`. A name also matches a variable with one more word in front, and `-`, `_` and `.` are
-    /// treated as equal. A name that ends in a dot stands for numbered settings, as `server.` does for `server.1`.
+    /// treated as equal. A name that ends in a dot matches numbered settings: `server.` matches `server.1`.
     pub set_by: OneOrMany<Text>,
     /// The meaning of the value: `id`.
     pub holds: Meaning,

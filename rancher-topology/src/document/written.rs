@@ -71,7 +71,7 @@ fn add_keys(tree: &Tree, mapping: NodeId, parents: &[Arc<str>], parent: Span, ke
         }
         let is_empty = tree.nodes[*value].kind.is_null()
             || tree.scalar(*value).is_none() && tree.values(*value).is_empty();
-        // An anchor stands before its uses.
+        // An anchor comes before its uses.
         let is_inherited = parents.len() == 2 && span.start < parent.start && !is_empty;
         let inherited = match tree.entries(*value) {
             _ if !is_inherited => Vec::new(),
@@ -103,12 +103,24 @@ fn in_one_line(tree: &Tree, id: NodeId) -> String {
 impl super::Document {
     /// Returns the values that services and pools have from anchors, by section, name and key.
     ///
-    /// A key of their own replaces such a value as a whole, so an advice that adds to it has to repeat it.
+    /// A written key replaces such a value as a whole, so advice that adds to it has to repeat it.
     pub(crate) fn inherited_values(&self) -> BTreeMap<[&str; 3], &[String]> {
         let mut values = BTreeMap::new();
         for key in self.written_keys.iter().filter(|key| !key.inherited.is_empty()) {
             values.insert([0, 1, 2].map(|depth| &*key.path[depth]), key.inherited.as_slice());
         }
         values
+    }
+
+    /// Returns the end of a help that adds to the value at this section, name and key. It is empty without an anchor.
+    pub(crate) fn reminder_of_anchor(&self, place @ [_, name, key]: [&str; 3]) -> String {
+        let mut keys = self.written_keys.iter().filter(|written| !written.inherited.is_empty());
+        let Some(written) = keys.find(|written| written.path.iter().map(|part| &**part).eq(place)) else {
+            return String::new();
+        };
+        let entries = written.inherited.iter().map(|entry| format!("`{entry}`")).join(", ");
+        format!(
+            ". `{name}` has `{key}` from an anchor, and its own key replaces that value, so repeat {entries} there"
+        )
     }
 }

@@ -24,6 +24,7 @@ mod names;
 mod needs;
 mod replication;
 mod server;
+mod setting_words;
 mod settings;
 mod started;
 mod words;
@@ -43,7 +44,7 @@ pub use answers::Question;
 pub(crate) use answers::question;
 pub(crate) use behind::{behind, long_sessions};
 pub(crate) use checked_settings::{
-    MemberValue, Source, client_values, clients_of, member_values, services_with, source_with, word_after,
+    MemberValue, Source, client_values, clients_of, member_values, services_with, source_with,
 };
 pub(crate) use configuration::{Configuration, has_hidden_settings, has_secret_settings};
 pub(crate) use data::{DataFolder, Kept, copy_out_of, data_folders, is_disposable};
@@ -61,6 +62,7 @@ pub(crate) use needs::{Needs, OPEN_FILES, rank};
 pub use replication::doubt_about_copies;
 pub(crate) use replication::{can_lose_zone, members_needed, replication};
 pub(crate) use server::Server;
+pub(crate) use setting_words::word_after;
 pub(crate) use settings::{Place, Setting, settings};
 
 const PRODUCTS: &str = include_str!("products.yaml");

@@ -126,13 +126,16 @@ etcd:
     - {set-by: [cert-file, key-file, trusted-ca-file], holds: file}
   pitfalls:
     - when: [--force-new-cluster, ETCD_FORCE_NEW_CLUSTER=true]
+      unless: --force-new-cluster=false
       harm: each start throws the other members out of the cluster
       remedy: "remove it: it is for one start during a recovery"
     - when: [--unsafe-no-fsync, ETCD_UNSAFE_NO_FSYNC=true]
+      unless: --unsafe-no-fsync=false
       harm: writes are confirmed before they are on disk, so a power loss destroys them
       remedy: remove it
     - when: quota-backend-bytes
       below: 16777216
+      unless: [quota-backend-bytes=0, QUOTA_BACKEND_BYTES=0]
       harm: the value is in bytes, so the first writes exceed it, and the cluster becomes read-only
       remedy: write bytes, such as 8589934592
     - when: election-timeout
@@ -149,7 +152,7 @@ etcd:
       harm: the server speaks only TLS
       remedy: write `https://`
     - when: ["ENDPOINTS=https://", "--endpoints=https://"]
-      with: ["listen-client-urls=http://", "LISTEN_CLIENT_URLS=http://"]
+      with: ["advertise-client-urls=http://", "ADVERTISE_CLIENT_URLS=http://"]
       of-clients: true
       harm: the server speaks no TLS
       remedy: write `http://`, or give the server a certificate
@@ -1027,6 +1030,7 @@ postgresql:
       exchange "array(select $name $earlier)" "array(select datname::text $earlier)" | sql -d template1
   checked-settings:
     - {set-by: shared_buffers, holds: memory}
+    - {set-by: [PGPORT, port], holds: listener}
   pitfalls:
     - when: POSTGRES_HOST_AUTH_METHOD=trust
       harm: every client that reaches the port logs in as any user, without a password

@@ -36,12 +36,10 @@ impl Reach<'_> {
         if clients.is_empty() {
             return path;
         }
-        if let ReachEndpoint::End(ConnectionEndpoint::Instance(id)) = path.question.client {
-            let owner = RuleClientId::Service(self.topology.namespace_service(self.topology[*id].service));
-            if clients.iter().any(|client| client.id == owner) && self.topology[balancer].fronts().is_empty()
-            {
-                return path;
-            }
+        if let ReachEndpoint::End(ConnectionEndpoint::Instance(id)) = path.question.client
+            && clients.iter().any(|client| client.id == RuleClientId::Service(self.topology[*id].service))
+        {
+            return path;
         }
         let balancer = &self.topology[balancer];
         let allowed = Endpoints::networks(clients.iter().flat_map(|client| &client.addresses).copied());

@@ -6,10 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, nearest};
-use crate::document::Spanned;
+use crate::document::{Quorum, Spanned};
 use crate::product::named_or_recognised;
 use crate::scalar::Name;
-use crate::topology::{Dependency, LoadBalancerId, Requirement, ServiceId, Topology, Traffic, TrafficTarget};
+use crate::topology::{
+    Dependency, LoadBalancerId, Membership, Requirement, ServiceId, Topology, Traffic, TrafficTarget,
+};
 
 impl Resolver<'_> {
     pub(super) fn implied_requirements(&mut self, topology: &mut Topology) {
@@ -66,15 +68,17 @@ fn of_role(topology: &Topology, client: ServiceId) -> Vec<Requirement> {
     let Some(product) = &topology[client].product else { return Vec::new() };
     let mut all = Vec::new();
     for row in product.facts.role_requirements.iter().filter(|row| product.has_role(&row.role)) {
-        for &member in product.members.iter().filter(|member| **member != client) {
-            if topology[member]
-                .product
-                .iter()
-                .any(|theirs| theirs.has_role(std::slice::from_ref(&row.requires)))
-            {
-                let (word, what) = (topology[member].name.clone(), Dependency::Services(vec![member]));
-                all.push(Requirement { word, what, is_implied: true, span: product.span });
-            }
+        let has_role = |theirs: &Membership| theirs.has_role(std::slice::from_ref(&row.requires));
+        let mut servers = product.members.clone();
+        servers.retain(|member| *member != client && topology[*member].product.iter().any(has_role));
+        // Beside a quorum, a server without a vote is not needed.
+        let votes = |server: &ServiceId| *topology[*server].quorum == Quorum::Majority;
+        if servers.iter().any(votes) {
+            servers.retain(votes);
+        }
+        for server in servers {
+            let (word, what) = (topology[server].name.clone(), Dependency::Services(vec![server]));
+            all.push(Requirement { word, what, is_implied: true, span: product.span });
         }
     }
     all

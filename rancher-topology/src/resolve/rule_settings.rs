@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use ipnet::IpNet;
+
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::{self, AccessLog, LoadBalancerKind, Maintenance, Spanned};
 use crate::scalar::{AddressRange, Name};
 use crate::topology::{
-    External, ExternalId, HostRedirect, Listener, Page, Parts, RuleClient, RuleClientId, RuleSettings,
-    Service, ServiceId, TargetGroup, Topology,
+    External, ExternalId, HostRedirect, Listener, LoadBalancer, Page, Parts, RuleClient, RuleClientId,
+    RuleSettings, Service, ServiceId, ServiceNetwork, TargetGroup, Topology,
 };
 
 /// The headers that frame a message. Source: RFC 9110, sections 7.6.1 and 8; RFC 9112, section 6.
@@ -185,7 +187,7 @@ impl Resolver<'_> {
                 )
                 .why("only the container firewall gives a container a network that no other service uses")
                 .help(format!(
-                    "`{key}` can name a container without `network`, unless `container-firewall` is `off`. \
+                    "`{key}` can name a container without `network` and `network-of`, unless `container-firewall` is `off`. \
                          For any other client, name an entry of `endpoints`"
                 )),
             );
@@ -195,29 +197,21 @@ impl Resolver<'_> {
         Some(RuleClient { id: RuleClientId::Service(id), name: name.value, addresses, span: name.span })
     }
 
-    /// A container keeps its address only within its node. Elsewhere it has that of the node, like all its neighbours.
+    /// Reports each container in `clients` whose address does not identify it at the proxy.
     pub(super) fn check_container_clients(&mut self, topology: &Topology) {
         let mut reported = BTreeSet::new();
         for balancer in &topology.load_balancers {
-            let proxies = balancer.listening_nodes();
-            let settings =
-                balancer.listeners.iter().flat_map(|listener| &listener.rules).map(|rule| &rule.settings);
-            for client in
-                settings.flat_map(|settings| settings.clients.iter().chain(&settings.maintenance_clients))
-            {
-                let RuleClientId::Service(id) = client.id else { continue };
-                let is_beside_proxy = proxies.len() == 1 && topology[id].placement == proxies;
-                if is_beside_proxy || !reported.insert(client.span) {
-                    continue;
+            for rule in balancer.listeners.iter().flat_map(|listener| &listener.rules) {
+                for client in rule.settings.clients.iter().chain(&rule.settings.maintenance_clients) {
+                    if let Some((why, help)) = why_unrecognised(topology, balancer, client)
+                        && reported.insert(client.span)
+                    {
+                        let message = format!("`{}` cannot recognise `{}`", balancer.name, client.name);
+                        self.error(
+                            Diagnostic::error("wrong-value", message, client.span).why(why).help(help),
+                        );
+                    }
                 }
-                let (name, balancer) = (&client.name, &balancer.name);
-                self.error(
-                    Diagnostic::error("wrong-value", format!("`{balancer}` cannot recognise `{name}`"), client.span)
-                        .why("a container has its own address only for a proxy on the same node")
-                        .help(format!(
-                            "run `{name}` and `{balancer}` on one node only, or protect the site with `basic-auth`"
-                        )),
-                );
             }
         }
     }
@@ -327,4 +321,40 @@ impl Resolver<'_> {
         }
         Some(first)
     }
+}
+
+/// Returns the reason and the remedy, if a client is a container that the load balancer cannot tell from others.
+fn why_unrecognised(
+    topology: &Topology,
+    balancer: &LoadBalancer,
+    client: &RuleClient,
+) -> Option<(&'static str, String)> {
+    let RuleClientId::Service(id) = client.id else { return None };
+    let (name, proxies) = (&client.name, balancer.listening_nodes());
+    if proxies.len() != 1 || topology[id].placement.iter().any(|node| *node != proxies[0]) {
+        return Some((
+            "on another node, a container has the address of its own node, like all its neighbours",
+            format!(
+                "run `{name}` and `{}` on one node only, or protect the site with `basic-auth`",
+                balancer.name
+            ),
+        ));
+    }
+    if let Some(sharer) = topology.services.iter().find(|service| service.network == ServiceNetwork::Of(id)) {
+        return Some((
+            "another service has the same address",
+            format!("remove the `network-of` of `{}`", sharer.name),
+        ));
+    }
+    let trusted = balancer.haproxy.iter().flat_map(|haproxy| &haproxy.trusted_proxies);
+    let overlaps =
+        |range: &IpNet| client.addresses.iter().any(|own| range.contains(own) || own.contains(range));
+    if !balancer.fronts().is_empty() || trusted.into_iter().any(overlaps) {
+        return Some((
+            "with `behind`, or for a trusted proxy, `clients` judges the forwarded addresses",
+            "protect the site with `basic-auth`, or keep the containers' addresses out of `trusted-proxies`"
+                .to_owned(),
+        ));
+    }
+    None
 }

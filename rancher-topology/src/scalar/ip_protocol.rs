@@ -59,7 +59,7 @@ impl Ports {
         Self { protocol: Protocol::Ip, range: PortNumber::saturating(number.into()).range() }
     }
 
-    /// Returns whether this stands for ICMP, which `ping` uses.
+    /// Returns whether this is ICMP, which `ping` uses.
     pub(crate) fn is_icmp(self) -> bool {
         self.whole_protocol() == Some(ICMP)
     }

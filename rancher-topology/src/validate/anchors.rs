@@ -7,15 +7,10 @@ use crate::document::Document;
 
 /// Names the inherited entries that a new key would drop.
 pub(super) fn keep_inherited(document: &Document, findings: &mut [Diagnostic]) {
-    let inherited = document.inherited_values();
     for finding in findings {
         let (Some(fix), Some(help)) = (&finding.fix, &mut finding.help) else { continue };
-        for place @ [_, name, key] in fix.edits.iter().filter_map(extended_value).unique() {
-            let Some(entries) = inherited.get(&place) else { continue };
-            let entries = entries.iter().map(|entry| format!("`{entry}`")).join(", ");
-            *help = format!(
-                "{help}. `{name}` has `{key}` from an anchor, and its own key replaces that value, so repeat {entries} there"
-            );
+        for place in fix.edits.iter().filter_map(extended_value).unique() {
+            help.push_str(&document.reminder_of_anchor(place));
         }
     }
 }

@@ -242,6 +242,7 @@ const BY_HAND: &[(&str, &[&str])] = &[
             "product-pitfall",
             "product-protocol",
             "single-member-address",
+            "protocol-incomplete",
             "product-standby",
             "product-replication",
             "standby-client",

@@ -146,7 +146,7 @@ values:
     time-limit: [10m]
     update-delay: [15s]
     requires: [db, site, manager, store]
-    works-without: [store, mail]
+    works-without: [store]
     health: [{probe: {http: {port: 7000, path: /up}}}]
     volumes: ["another:/another"]
     volume-owner: ["999:999"]
@@ -256,6 +256,7 @@ exceptions:
     Host.index: only a reference to the index and tunnels use it; `products/members.rs` tests both
     Host.ssh Service.update-delay LoadBalancer.drain-timeout: they tell `deploy` how to log in and how long to wait
     servers:/services/report/after: it tells `deploy` what to update before this job
+    servers:/services/report/requires servers:/services/cleanup/requires: a job is never reported as lost, and can have the key from a shared anchor
     Network.cidr InboundRule.optional Database.engine Database.observed-address Database.max-connections Overlay.carried-by Starter.service Rancher1.cluster-manager: they are facts about things that exist, which the lints and `reach` compare with the rest
     servers:/bridges/shared/internal servers:/bridges/shared/ipv6-cidr: they describe an existing network, for the checks of its containers
     servers:/endpoints/mail/addresses: only AWS filters outbound packets; the lints about addresses use it
@@ -270,7 +271,7 @@ exceptions:
   unfit:
     database:/nodes/app/hosts: the database names the counted nodes
     kubernetes-aws:/databases/store/placement rancher:/databases/store/placement: these clusters need a database of a provider
-    Pool.groups Database.groups LoadBalancer.groups LoadBalancer.subnets Service.started-by Kubernetes.address Kubernetes.ingress Kubernetes.datastore: another file has the name
+    Pool.groups Database.groups LoadBalancer.groups LoadBalancer.subnets Service.started-by Service.works-without Kubernetes.address Kubernetes.ingress Kubernetes.datastore: another file has the name
   # Changed alone, these give only findings.
   findings:
     Document.edition: it names the format, and selects nothing

@@ -1,4 +1,5 @@
 name: lab
+allow: {kubernetes-snapshots: The lab has no bucket}
 mesh: wireguard
 endpoints:
   office: {addresses: 203.0.113.200, traffic-to: ["server:22", kubernetes]}

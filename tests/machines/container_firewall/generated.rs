@@ -174,7 +174,7 @@ fn install_plain_files(site: &mut Site, file: &str) {
         let commands = format!(
             "cd /root/rendered/nodes/{node} && mkdir -p /etc/rancher-gen && cp -r . /etc/rancher-gen && cp systemd/* /etc/systemd/system && \
              systemctl daemon-reload && systemctl enable $(ls systemd) && systemctl reload-or-restart rancher-gen-firewall && \
-             systemctl reload-or-restart shop-containers"
+             systemctl reload-or-restart shop-containers || {{ journalctl -u shop-containers >&2; false; }}"
         );
         site.cluster.run(node, &commands);
     }

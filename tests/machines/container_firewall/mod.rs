@@ -230,7 +230,8 @@ fn a_site_is_only_for_the_container_in_its_clients() {
     site.cluster.deploy(&format!("container-firewall: enforce\n{}{more}", site.file("1")), "");
     let answer_for = |container: &str| {
         let request = r"printf 'GET / HTTP/1.0\r\nHost: shop.test\r\n\r\n'; sleep 2";
-        site.cluster.run("n-1", &format!("({request}) | docker exec -i {container} /busybox nc -w5 10.50.1.11 80"))
+        site.cluster
+            .run("n-1", &format!("({request}) | docker exec -i {container} /busybox nc -w5 10.50.1.11 80"))
     };
     assert_says(&answer_for("vpn"), "200 OK");
     assert_says(&answer_for("tool"), "403");

@@ -445,7 +445,7 @@ impl Reader<'_> {
             ["-F" | "--flush", names @ ..] if names.len() <= 1 => self.flush(names.first().copied(), span),
             // Counters decide nothing.
             ["-Z" | "--zero", ..] => {}
-            // A file starts with this, before it has chains of its own.
+            // A file starts with this, before it defines any chain.
             ["-X" | "--delete-chain"] if !self.has_own_chains() => {}
             [
                 command @ ("-D" | "--delete" | "-R" | "--replace" | "-E" | "--rename-chain" | "-X"

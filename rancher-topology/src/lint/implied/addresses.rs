@@ -29,9 +29,11 @@ const MEMBERS: &str = ".members.invalid";
 const SCHEMES: &[(&str, u16)] = &[
     ("http ws", 80),
     ("https wss", 443),
+    ("ftp", 21),
     ("ssh sftp", 22),
     ("smtp", 25),
     ("smtps", 465),
+    ("tftp", 69),
     ("imap", 143),
     ("imaps", 993),
     ("ldap", 389),
@@ -52,6 +54,9 @@ const SCHEMES: &[(&str, u16)] = &[
 
 /// The ports of one protocol without and with TLS.
 const PLAIN_AND_TLS: [(u16, u16); 5] = [(80, 443), (143, 993), (389, 636), (1883, 8883), (5672, 5671)];
+
+/// The ports at which a client uses UDP by default: DNS, TFTP, NTP, SNMP, STUN, SIP and StatsD.
+const UDP_PORTS: [u16; 8] = [53, 69, 123, 161, 162, 3478, 5060, 8125];
 
 /// Parts of the names of settings that have a server as their value.
 const SERVER_SETTINGS: &str = "host addr server endpoint url uri dsn join seed peer broker node member master primary \
@@ -85,6 +90,17 @@ impl Address {
     pub(super) fn mixes_up_tls(&self) -> bool {
         let Some((usual, port)) = self.scheme_port.zip(self.port) else { return false };
         PLAIN_AND_TLS.contains(&(usual, port)) || PLAIN_AND_TLS.contains(&(port, usual))
+    }
+
+    /// Returns the protocols that the client can use, the likely one first.
+    pub(super) fn protocols(&self) -> Vec<Protocol> {
+        match self.protocol {
+            Some(protocol) => vec![protocol],
+            None if self.port.is_some_and(|port| UDP_PORTS.contains(&port)) => {
+                vec![Protocol::Udp, Protocol::Tcp]
+            }
+            None => vec![Protocol::Tcp, Protocol::Udp],
+        }
     }
 
     pub(super) fn is_loopback(&self) -> bool {
@@ -187,7 +203,7 @@ fn in_word(word: &str) -> Vec<Address> {
     let default = schemes().find_map(|own| {
         SCHEMES.iter().find(|(names, _)| names.split(' ').any(|name| name == own)).map(|(_, port)| *port)
     });
-    let protocol = if schemes().any(|own| own == "udp") {
+    let protocol = if schemes().any(|own| own == "udp" || own == "tftp") {
         Some(Protocol::Udp)
     } else {
         (default.is_some() || schemes().any(|own| own == "tcp")).then_some(Protocol::Tcp)

@@ -204,7 +204,11 @@ impl<'c> Gaps<'c> {
         };
         let mut entries = Vec::new();
         for connection in connections {
-            let Some(entry) = connection.entry(topology) else { return undescribed(owner[1], connection) };
+            let Some(entry) = connection.entry(topology) else {
+                let help = undescribed(owner[1], connection)
+                    + &self.cx.document.reminder_of_anchor([owner[0], owner[1], "traffic-to"]);
+                return Declaration { help, edits: Vec::new() };
+            };
             if !entries.contains(&entry) {
                 entries.push(entry);
             }
@@ -358,17 +362,16 @@ impl<'c> Gaps<'c> {
 }
 
 /// Returns the advice for a host that needs an entry under `endpoints`.
-fn undescribed(client: &str, connection: &Connection) -> Declaration {
+fn undescribed(client: &str, connection: &Connection) -> String {
     let location = match &connection.host {
         Host::Address(address) => format!("addresses: {address}"),
         Host::Name(name) => format!("host: {name}"),
         _ => String::new(),
     };
-    let help = format!(
+    format!(
         "add `NAME: {{{location}, ports: {}}}` to `endpoints`, and its name to `traffic-to` of `{client}`",
         connection.port
-    );
-    Declaration { help, edits: Vec::new() }
+    )
 }
 
 pub(super) fn covers(ports: Ports, port: Ports) -> bool {

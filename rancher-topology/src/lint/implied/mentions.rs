@@ -10,6 +10,8 @@ use crate::topology::{ConfigFile, Database, EnvironmentValue, Probe, Service, Se
 /// An address in the settings of a service.
 pub(super) struct Mention<'t> {
     pub(super) address: Address,
+    /// The host as the text has it. `address` has the node or the service behind a name.
+    pub(super) written_host: String,
     pub(super) span: Span,
     pub(super) file: Option<&'t ConfigFile>,
     /// True if the name of its variable shows that the service passes it on to browsers.
@@ -39,7 +41,9 @@ pub(super) fn mentions<'t>(cx: &Context<'t>, id: ServiceId) -> Vec<Mention<'t>> 
     let service = &topology[id];
     let Some((key, written)) = cx.document.services.get_index(id.position()) else { return all };
     let mut add = |found: Vec<Address>, span, file, is_for_browsers| {
-        all.extend(found.into_iter().map(|address| Mention { address, span, file, is_for_browsers }));
+        for address in found {
+            all.push(Mention { written_host: address.host.clone(), address, span, file, is_for_browsers });
+        }
     };
     let of_database = |own: &Database| Address::of(&own.host_name(&topology.network), own.port);
     for (position, (name, value)) in service.environment.iter().enumerate() {

@@ -24,8 +24,8 @@ pub(super) const LINT: Lint = Lint {
     reason: "In a container with its own network, `localhost` is the container itself, and node names do not resolve. \
         Outside the service network, the names of services do not resolve, even on the same node. A hard-coded address \
         becomes stale when its node is removed or renumbered, whereas `${{ members SERVICE }}` stays up to date. A \
-        connection to a node's public address bypasses the mesh or the private network. If your own DNS resolves the \
-        name, or another machine has the address, allow this finding.",
+        connection to a node's public address bypasses the mesh or the private network. A port that the server lacks, or \
+        keeps for its members, serves no client. If your own DNS resolves the name, or another machine has the address, allow this finding.",
     source: "Docker Docs, \"Networking overview\" and \"Bridge network driver\".",
     bad: "\
 services:
@@ -103,6 +103,9 @@ impl<'c> Listeners<'c> {
         }
         if let Some(node) = address.host.parse().ok().and_then(|ip| self.by_outer_address.get(&ip)) {
             return self.outer_address(client, *node, mention);
+        }
+        if let Some(finding) = super::wrong_port::finding(&self.gaps, client, mention) {
+            return Some(finding);
         }
         let has_own_network = !topology.is_in_host_network(client);
         let named =
@@ -365,8 +368,9 @@ impl<'c> Listeners<'c> {
         }
         if !is_local {
             help = format!(
-                "{help}; `traffic-to` of `{}` needs `{name}:{inside}{suffix}`",
-                topology[client].name
+                "{help}; `traffic-to` of `{}` needs `{name}:{inside}{suffix}`{}",
+                topology[client].name,
+                cx.document.reminder_of_anchor(["services", &topology[client].name, "traffic-to"])
             );
         }
         help

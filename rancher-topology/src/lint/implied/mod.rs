@@ -11,12 +11,14 @@ mod gaps;
 mod mentions;
 mod misdirected_address;
 mod multicast_dropped;
+mod protocol_incomplete;
 mod servers;
 mod single_member_address;
 mod undeclared_connection;
 mod undeclared_dependency;
 mod undeclared_node_connection;
 mod uses;
+mod wrong_port;
 
 pub(crate) use gaps::Gaps;
 pub(crate) use mentions::named_hosts;
@@ -35,5 +37,6 @@ pub const FAMILY: Family = Family {
         &misdirected_address::LINT,
         &single_member_address::LINT,
         &multicast_dropped::LINT,
+        &protocol_incomplete::LINT,
     ],
 };

@@ -192,7 +192,7 @@ impl<'t> Servers<'t> {
                 .collect();
         };
         let single = |protocol, number| Some(Ports { protocol, range: PortRange::single(number).ok()? });
-        let protocols = address.protocol.map_or_else(|| vec![Protocol::Tcp, Protocol::Udp], |own| vec![own]);
+        let protocols = address.protocols();
         let found = protocols.iter().find_map(|protocol| {
             let (server, port, listener) =
                 sockets.iter().find(|(_, own, _)| own.protocol == *protocol && own.range.contains(number))?;

@@ -128,6 +128,9 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     {
         return None;
     }
+    if super::wrong_port::finding(gaps, id, mention).is_some() {
+        return None;
+    }
     // Members that list each other without a port use the product's port for members, which is open.
     if let (None, Some(product)) = (address.port, &gaps.cx.topology[id].product)
         && product.facts.ports.iter().any(|port| product.uses(port))
@@ -156,11 +159,9 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     let host = address.members().unwrap_or(&address.host);
     let finding =
         LINT.finding(format!("`{name}` connects to `{host}`, but no rule allows that"), mention.span);
-    Some(
-        finding
-            .why(why)
-            .help(format!("add its server to `traffic-to` of `{name}`: {}", entries.join(" or "))),
-    )
+    let reminder = gaps.cx.document.reminder_of_anchor(["services", name, "traffic-to"]);
+    let help = format!("add its server to `traffic-to` of `{name}`: {}{reminder}", entries.join(" or "));
+    Some(finding.why(why).help(help))
 }
 
 /// Returns the declaration that a service still needs after it has replaced a server's name with its address.

@@ -138,7 +138,7 @@ fn finding(dns: &AcmeDns, system: &str) -> Option<Diagnostic> {
     let (_, address) = MOVED.iter().find(|(moved, _)| *moved == provider)?;
     let message = format!("the lego of {system} uses a former address of `{provider}`");
     let why = format!("the provider has replaced {address}, and orders fail without it");
-    Some(unusable(message, &why, "").warning_if(true))
+    Some(unusable(message, &why, "").into_warning())
 }
 
 /// Returns the start of a remedy, if the package has a provider that the user may mean.

@@ -50,8 +50,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             findings.push(literal("secret in a label", key.span, "move the label to `secret-labels`"));
         }
     }
-    let mut stays =
-        |place: &str, span, help: &str| findings.push(literal(place, span, help).warning_if(true));
+    let mut stays = |place: &str, span, help: &str| findings.push(literal(place, span, help).into_warning());
     let has_reference = |text: &str| {
         parts(text).any(|(_, part)| matches!(part, Part::Own(_) | Part::Members(_) | Part::Secret(_)))
     };

@@ -42,9 +42,14 @@ pub(super) fn findings(cx: &Context<'_>) -> Vec<Diagnostic> {
             let encryption =
                 "`mesh: wireguard` at the top level, because names do not resolve to public addresses";
             if !cx.flows.from(FlowEndpoint::Service(client)).any(|flow| flow.server == server) {
+                let has_entries = !topology[client].traffic_to.is_empty();
                 let [client, server] = [client, id].map(|own| topology[own].name.as_str());
                 let edit = Edit::append(None, ["services", client, "traffic-to"], [crate::fix::word(server)]);
-                let mut additions = vec![format!("`traffic-to: {server}` in `{client}`")];
+                let mut additions = vec![if has_entries {
+                    format!("`{server}` as one more entry in `traffic-to` of `{client}`")
+                } else {
+                    format!("`traffic-to: {server}` in `{client}`")
+                }];
                 if topology[id].client_ports().next().is_none() && named_or_recognised(topology, id).is_none()
                 {
                     additions.push(format!("`listen: PORT` in `{server}`"));

@@ -91,13 +91,22 @@ fn finding(needs: &Needs<'_>, written: &Service, address: &Unreachable<'_>) -> D
         } else {
             ""
         };
+        // Kafka's listeners have names, which other settings refer to.
+        let advice = match value.split_once("://") {
+            Some((scheme, _)) if !write.contains(&format!("{scheme}://")) => {
+                format!("`{scheme}://${{{{ address }}}}:PORT` in place of that entry")
+            }
+            _ => line,
+        };
         return LINT
             .finding(
                 format!("`{name}` announces `{value}`, which other nodes cannot reach"),
                 product_of(written),
             )
             .why(why)
-            .help(format!("announce the node's address and a port that it serves: {line}{or_publish}"));
+            .help(format!(
+                "announce the node's address and a port that it serves to other nodes: {advice}{or_publish}"
+            ));
     }
     let finding = LINT
         .finding(format!("`{name}` announces the address of its container"), product_of(written))

@@ -78,8 +78,13 @@ fn wrong_listener(cx: &Context<'_>, needs: &Needs<'_>, value: &MemberValue<'_>) 
             )
             .why(format!("its clients and its rules use {}", service.listen[0]))
             .help(format!(
-                "correct `{}`. To move the port, define your own product under `products`",
-                value.name
+                "correct `{}`. To move the port, {}",
+                value.name,
+                if service.product.is_some() {
+                    "define your own product under `products`"
+                } else {
+                    "write it in `listen`"
+                }
             )),
         );
     }

@@ -80,7 +80,10 @@ fn finding(
     let (word, message) =
         row.when.iter().filter(|word| configuration.has_one_of(&[word])).find_map(|word| {
             let Some(least) = row.below else {
-                let lack = row.unless.first().map_or_default(|missing| format!(", but not `{missing}`"));
+                // An exception can also be the same setting with a harmless value.
+                let missing =
+                    row.unless.first().filter(|missing| !missing.as_str().starts_with(word.as_str()));
+                let lack = missing.map_or_default(|missing| format!(", but not `{missing}`"));
                 return Some((word, format!("`{}` has `{word}`{lack}", service.name)));
             };
             let position = row.word.map_or(0, |position| position.get() - 1);

@@ -135,10 +135,15 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
         let members = wire.to.iter().filter_map(|to| Member::of(*to));
         let mut derived =
             members.filter(|member| !cx.policy.is_in_stated_group(*member) && !is_public(*member));
-        let Some(server) = derived.find_map(|member| private::reached_on(topology, member, wire.ports))
-        else {
-            continue;
+        // A service's own range of UDP ports, such as that of RTP, contains the numbers of other products by chance.
+        let is_udp_range = flow.ports.protocol == Protocol::Udp && flow.ports.range.len() > 1;
+        let server = match flow.server {
+            FlowEndpoint::Service(id) if is_udp_range && topology[id].listen.contains(&flow.ports) => {
+                derived.next().and_then(|_| private::of_product(topology, id, flow.ports))
+            }
+            _ => derived.find_map(|member| private::reached_on(topology, member, wire.ports)),
         };
+        let Some(server) = server else { continue };
         let message = format!("the whole internet may reach {} ({})", wire.ports, server.what);
         let places = open
             .entry((message, server.danger, server.is_only_ssh(wire.ports), cx.allowed(&LINT, flow.span)))

@@ -102,31 +102,41 @@ fn containers(cx: &Context<'_>) -> Vec<ContainerRow> {
     for id in
         topology.service_ids().filter(|id| topology[*id].is_container() && !topology[*id].kind.is_tunnel())
     {
-        let servers = match topology.why_unconfined(id) {
-            Some(cause) => vec![format!("anything: it {}", cause.replace('`', ""))],
-            None => allowed_servers(cx, id),
-        };
+        // The firewall sees only a network namespace, so its services have the same permissions.
+        let owner = topology.namespace_service(id);
+        let sharers = topology[id].placement.iter().flat_map(|node| topology.namespace_members(owner, *node));
+        let clients: IndexSet<ServiceId> = [id].into_iter().chain(sharers).collect();
+        let servers =
+            match clients.iter().find_map(|client| Some((*client, topology.why_unconfined(*client)?))) {
+                Some((client, cause)) => {
+                    let subject = if client == id { "it" } else { &topology[client].name };
+                    vec![format!("anything: {subject} {}", cause.replace('`', ""))]
+                }
+                None => allowed_servers(cx, clients),
+            };
         rows.push(ContainerRow { name: topology[id].name.to_string(), servers });
     }
     rows
 }
 
-/// The firewall sees only a network namespace, so a service may also open the connections of those that share it.
-fn allowed_servers(cx: &Context<'_>, id: ServiceId) -> Vec<String> {
+fn allowed_servers(cx: &Context<'_>, clients: IndexSet<ServiceId>) -> Vec<String> {
     let topology = cx.topology;
-    let owner = topology.namespace_service(id);
-    let clients: IndexSet<ServiceId> =
-        topology[id].placement.iter().flat_map(|node| topology.namespace_members(owner, *node)).collect();
-    let mut ports_of: IndexMap<&str, IndexSet<Ports>> = IndexMap::new();
+    let mut ports_of: IndexMap<String, IndexSet<Ports>> = IndexMap::new();
     for flow in clients.into_iter().flat_map(|client| cx.flows.from(FlowEndpoint::Service(client))) {
         if !flow.has_known_ports(topology) {
             continue;
         }
-        let database = match flow.server {
-            FlowEndpoint::LoadBalancer(proxy) => topology.database_behind(proxy),
-            _ => None,
+        let name = flow.server.name(topology);
+        let server = match flow.server {
+            FlowEndpoint::LoadBalancer(id) => {
+                topology.database_behind(id).map_or(name, |database| &database.name).to_owned()
+            }
+            // A rule cannot match a DNS name.
+            FlowEndpoint::External(id) if topology[id].is_anywhere() && !topology[id].is_internet() => {
+                format!("{name}, or any other outside address,")
+            }
+            _ => name.to_owned(),
         };
-        let server = database.map_or(flow.server.name(topology), |database| database.name.as_str());
         ports_of.entry(server).or_default().insert(flow.ports);
     }
     ports_of.iter().map(|(server, ports)| format!("{server} on {}", many::listed(ports))).collect()

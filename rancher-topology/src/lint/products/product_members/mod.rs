@@ -40,6 +40,7 @@ pub(super) const LINT: Lint = Lint {
     source: "The column `checked-settings` of each product, and its sources: `rancher-gen products NAME`.",
     bad: with_id!("1"),
     good: with_id!("\"${{ index }}\""),
+    instead_of: &["undeclared-connection"],
     found: Found::Whole(check),
     ..Lint::DEFAULTS
 };
@@ -161,7 +162,7 @@ impl<'a> Cluster<'a> {
             } else if self.cx.topology[first.node].pool != self.cx.topology[value.node].pool {
                 "`${{ index }}` starts at 1 in each pool: put the members into one pool, or write `${{ node }}` if names are allowed"
             } else {
-                "write `${{ index }}` or `${{ node }}` in the value, which differ on each node"
+                "write `${{ index }}` in the value, which differs on each node"
             };
             let message =
                 format!("{} and {} both have the id `{id}`", self.member(first), self.member(value));
@@ -197,7 +198,7 @@ impl<'a> Cluster<'a> {
         };
         let finding = LINT
             .finding(message, self.place(other))
-            .why("the value stands for the cluster, so they do not find each other")
+            .why("the value identifies the cluster, so they do not find each other")
             .help("write the same value everywhere, without a reference to the node");
         Some(self.with_other_place(finding, first, "the other value").warning_if(is_of_client))
     }
@@ -223,7 +224,7 @@ impl<'a> Cluster<'a> {
         let finding = LINT.finding(message, self.place(value)).why(
             "the copies are spread over its values, so one zone can get several copies of the same data",
         );
-        Some(finding.help("write `${{ zone }}`").warning_if(true))
+        Some(finding.help("write `${{ zone }}`").into_warning())
     }
 
     fn wrong_number(&self, setting: &Setting<'_>, value: &MemberValue<'_>) -> Option<Diagnostic> {
@@ -250,7 +251,7 @@ impl<'a> Cluster<'a> {
                 finding(&size)
                     .why("that is no majority, so two groups of members can each found a cluster")
                     .help(format!("write {members}"))
-                    .warning_if(true),
+                    .into_warning(),
             ),
             Meaning::Required | Meaning::RequiredOthers => {
                 let needed = number + usize::from(setting.row.holds == Meaning::RequiredOthers);

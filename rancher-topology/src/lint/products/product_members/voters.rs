@@ -111,7 +111,7 @@ impl Voters<'_> {
         }
         let missing: Vec<usize> =
             (0..cluster.voters.len()).filter(|position| !listed.contains(position)).collect();
-        // A name that the file does not explain can stand for any of the missing voters.
+        // A name that the file does not explain can be any of the missing voters.
         if missing.len() <= unknown_names {
             return None;
         }
