@@ -4,6 +4,7 @@
 //! official image. The programs are mounted: `/usr` of this machine, and the unpacked packages at `/opt/server`.
 
 mod cluster;
+mod mistakes;
 mod others;
 
 use cluster::{Cluster, Image, follow_findings};
