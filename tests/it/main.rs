@@ -13,6 +13,7 @@ mod support {
     pub mod examples;
     pub mod fixtures;
     pub mod markup;
+    pub mod mistakes;
     pub mod packets;
     pub mod rule_sets;
     pub mod terraform_state;

@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::ops::Range;
 
 use itertools::Itertools as _;
 use rancher_gen::Project;
@@ -15,6 +14,7 @@ use rancher_topology::{Diagnostic, Severity};
 
 use crate::reference::current;
 use crate::support::examples::top;
+use crate::support::mistakes::{MistakeList, Planted};
 
 /// How near to the mistake the best error or warning points.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,13 +24,6 @@ enum Outcome {
     /// At another line of the file.
     Elsewhere,
     Missed,
-}
-
-/// A file with a mistake in it.
-struct Planted {
-    text: String,
-    /// The new lines. A range is empty where lines were only removed.
-    changes: Vec<Range<usize>>,
 }
 
 #[test]
@@ -47,9 +40,8 @@ fn results(folder: &str) -> String {
     let files = fs::read_dir(top().join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let (mut rows, mut counts) = (String::new(), BTreeMap::<Outcome, usize>::new());
     for list in files.filter(|path| path.extension().is_some_and(|own| own == "txt")).sorted() {
-        let text = fs::read_to_string(&list).unwrap();
-        let mut blocks = text.split("\n\n== ");
-        let project = Project::open(top().join(blocks.next().unwrap().trim_start_matches("file: "))).unwrap();
+        let MistakeList { correct_file, mistakes } = MistakeList::read(&list);
+        let project = Project::open(correct_file).unwrap();
         let correct = project.validate(None);
         assert_eq!(
             serious(&correct).map(|finding| &finding.message).collect_vec(),
@@ -57,10 +49,9 @@ fn results(folder: &str) -> String {
             "{}",
             list.display()
         );
-        for block in blocks {
-            let mut lines = block.lines();
-            let title = lines.next().unwrap();
-            let planted = plant(&correct.text, &lines.skip(2).collect_vec());
+        for mistake in &mistakes {
+            let title = &mistake.title;
+            let planted = mistake.plant(&correct.text);
             let (outcome, ids) = judge(&planted, &validate_with(&planted.text, project.sources()));
             *counts.entry(outcome).or_default() += 1;
             writeln!(
@@ -76,33 +67,6 @@ fn results(folder: &str) -> String {
     format!(
         "# Results\n\n{summary}.\n\n| cluster | mistake | reported | findings |\n| --- | --- | --- | --- |\n{rows}"
     )
-}
-
-fn plant(correct: &str, lines: &[&str]) -> Planted {
-    let mut hunks: Vec<(usize, usize, &[&str])> = Vec::new();
-    for hunk in lines.split(|line| *line == "@@") {
-        let old = hunk.iter().filter(|line| !line.starts_with('+')).map(|line| &line[1..]).join("\n");
-        let found =
-            format!("\n{correct}").match_indices(&format!("\n{old}\n")).map(|(at, _)| at).collect_vec();
-        assert_eq!(found.len(), 1, "{old}");
-        hunks.push((found[0], found[0] + old.len() + 1, hunk));
-    }
-    let (mut planted, mut copied) = (Planted { text: String::new(), changes: Vec::new() }, 0);
-    for (start, end, hunk) in hunks.into_iter().sorted() {
-        planted.text += &correct[copied..start];
-        for run in hunk.chunk_by(|line, next| line.starts_with(' ') == next.starts_with(' ')) {
-            let start = planted.text.len();
-            for line in run.iter().filter(|line| !line.starts_with('-')) {
-                writeln!(planted.text, "{}", &line[1..]).unwrap();
-            }
-            if !run[0].starts_with(' ') {
-                planted.changes.push(start..planted.text.len());
-            }
-        }
-        copied = end;
-    }
-    planted.text += &correct[copied..];
-    planted
 }
 
 fn judge(planted: &Planted, report: &Report) -> (Outcome, BTreeSet<&'static str>) {

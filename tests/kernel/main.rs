@@ -18,6 +18,7 @@ mod support {
     pub mod kernel;
     pub mod lab;
     pub mod machine;
+    pub mod mistakes;
     pub mod netns;
     pub mod packets;
     pub mod registry;

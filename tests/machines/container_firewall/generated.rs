@@ -171,8 +171,10 @@ fn install_plain_files(site: &mut Site, file: &str) {
     assert_eq!(ran.code, Some(0), "{}", ran.err);
     for node in ["n-1", "n-2"] {
         site.cluster.copy(node, out.path());
+        // As the guide says, the containers of removed services have to go by hand. They can hold a port.
         let commands = format!(
-            "cd /root/rendered/nodes/{node} && mkdir -p /etc/rancher-gen && cp -r . /etc/rancher-gen && cp systemd/* /etc/systemd/system && \
+            "cd /root/rendered/nodes/{node} && for name in $(docker ps -a --format '{{{{.Names}}}}'); do \
+             grep -q \"^  $name:\" compose.yaml || docker rm -f $name; done && mkdir -p /etc/rancher-gen && cp -r . /etc/rancher-gen && cp systemd/* /etc/systemd/system && \
              systemctl daemon-reload && systemctl enable $(ls systemd) && systemctl reload-or-restart rancher-gen-firewall && \
              systemctl reload-or-restart shop-containers || {{ journalctl -u shop-containers >&2; false; }}"
         );

@@ -4,9 +4,6 @@
 
 mod cluster;
 mod etcd;
-#[path = "../../../../support/mistakes.rs"]
-#[allow(dead_code, unreachable_pub, reason = "only the measurement of `validate` needs the changed lines")]
-mod lists;
 mod sentinel;
 mod zookeeper;
 
@@ -16,8 +13,8 @@ use std::time::{Duration, Instant};
 use itertools::Itertools as _;
 
 use crate::support::examples::top;
+use crate::support::mistakes::MistakeList;
 use cluster::{Cluster, Servers};
-use lists::MistakeList;
 
 /// Only ends a check that has failed. After a split vote, Sentinel waits two minutes before the next failover.
 const LIMIT: Duration = Duration::from_mins(5);
