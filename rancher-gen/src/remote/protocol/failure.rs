@@ -85,7 +85,9 @@ impl Problem {
 pub(in crate::remote) fn read_result(output: &Output) -> Result<Value, Problem> {
     let mut lines = output.stderr.lines().map(|line| line.trim_prefix("install.sh: "));
     let message = lines.join("\n");
-    let last_line = output.stdout.lines().next_back().unwrap_or_default();
+    // A background process announces a long wait. If the wait ends just then, its line can follow the result.
+    let last_line =
+        output.stdout.lines().rfind(|line| !line.starts_with("  waiting for ")).unwrap_or_default();
     let Some(json) = last_line.strip_prefix("result ") else {
         return Err(Problem::failed(if message.is_empty() {
             "install.sh ended without a result"
@@ -99,4 +101,22 @@ pub(in crate::remote) fn read_result(output: &Output) -> Result<Value, Problem> 
     }
     let failure: Failure = decode(result.clone())?;
     Err(Problem::Failed(Box::new(Failure { message, result, ..failure })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Output, read_result};
+
+    #[test]
+    fn only_a_late_announcement_of_a_wait_may_follow_the_result() {
+        for (stdout, has_result) in [
+            ("result {}\n", true),
+            ("result {}\n  waiting for `docker pull a`. Ctrl-C ends the wait\n", true),
+            ("result {}\nthe rest of a job's output\n", false),
+            ("  waiting for `docker pull a`. Ctrl-C ends the wait\n", false),
+        ] {
+            let output = Output { succeeded: true, stdout: stdout.to_owned(), stderr: String::new() };
+            assert_eq!(read_result(&output).is_ok(), has_result, "{stdout}");
+        }
+    }
 }
