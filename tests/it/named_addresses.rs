@@ -49,6 +49,8 @@ fn a_blocked_address_gets_one_warning_whose_edit_ends_it() {
             "sites:443",
         ),
         ("placement: app\ncommand: [client, '--server=https://api.example.net']", "internet:443"),
+        ("placement: app\ncommand: [ping, -i, '0.5', example.net]", "internet:icmp"),
+        ("placement: app\ncommand: [sh, -c, 'until ping -c 1 10.0.0.3; do sleep 1; done']", "data:icmp"),
         ("placement: app\nfiles: {/etc/client.yml: 'targets: [git:3000]'}", "git:3000"),
         ("placement: data\nfiles: {/etc/client.yml: 'targets: [git:3000]'}", "git:3000"),
         (
@@ -66,10 +68,39 @@ fn a_blocked_address_gets_one_warning_whose_edit_ends_it() {
 
 #[test]
 fn an_address_for_browsers_or_without_a_firewall_gets_no_warning() {
-    let for_browsers = "placement: app\nenvironment: {NEXTAUTH_URL: 'https://git.example.com', VITE_API: 'https://api.example.net'}";
+    let for_browsers = "placement: app\nenvironment: {NEXTAUTH_URL: 'https://git.example.com', VITE_API: 'https://api.example.net', DOCS_LINK: 'https://docs.example.net'}";
     assert_eq!(warnings(&with_client(for_browsers)), []);
     let outside = with_client("placement: app\nenvironment: {API_URL: 'https://api.example.net'}");
     assert_eq!(warnings(&format!("{outside}container-firewall: off\n")), []);
+}
+
+#[test]
+fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
+    for (keys, expected) in [
+        (
+            "environment: {MDNS_ADDR: '224.0.0.251:5353'}",
+            "the multicast packets of `client` to `224.0.0.251` do not arrive",
+        ),
+        (
+            "command: [grid, --mcast-group, 239.1.2.3]",
+            "the multicast packets of `client` to `239.1.2.3` do not arrive",
+        ),
+        (
+            "environment: {WAKE_ADDR: '255.255.255.255:9'}",
+            "the multicast packets of `client` to `255.255.255.255` do not arrive",
+        ),
+        ("network: host\nenvironment: {MDNS_ADDR: '224.0.0.251:5353'}", ""),
+        ("traffic-to: mail\nenvironment: {SMTP_HOST: mail}", "`client` cannot resolve `mail`"),
+        ("traffic-to: mail\nenvironment: {SMTP_HOST: smtp.example.net, QUEUE: mail}", ""),
+        ("traffic-to: mail\nextra-hosts: 'mail:198.51.99.25'\nenvironment: {SMTP_HOST: mail}", ""),
+        ("network: host\ncommand: [ping, 10.0.0.3]", ""),
+        ("command: [redis-cli, ping, a.example.net]", ""),
+    ] {
+        let text = with_client(&format!("placement: app\n{keys}"))
+            .edited("endpoints:\n", "endpoints:\n  mail: {host: smtp.example.net, ports: 587}\n");
+        let messages = warnings(&text).into_iter().map(|finding| finding.message).join("\n");
+        assert_eq!(messages, expected, "{keys}");
+    }
 }
 
 #[test]
@@ -107,6 +138,25 @@ fn a_member_reaches_its_own_address_and_rancher_its_other_servers() {
             Some(0),
             "{server}"
         );
+    }
+}
+
+#[test]
+fn accepting_open_ssh_accepts_no_database_beside_it() {
+    let store = with_client("placement: data\npublish: '5432:5432'");
+    let endpoint = "{addresses: internet, traffic-to: ENTRIES, allow: {world-open: needed}}";
+    let admins = "{addresses: 198.51.100.0/24, traffic-to: ['app:22', 'data:22']}";
+    let with = |entries| endpoint.replace("ENTRIES", entries);
+    for (endpoints, expected) in [
+        (with("['app:22', 'data:22']"), 0),
+        (with("['app:22', 'data:22', client]"), 1),
+        (with("['app:22', 'data:22', 'data:6379']"), 1),
+        (format!("{}\n  partners: {}", with("['app:22', 'data:22']"), with("client")), 0),
+    ] {
+        let findings = warnings(&store.edited(admins, &endpoints));
+        let errors =
+            findings.iter().filter(|found| (found.id, found.severity) == ("world-open", Severity::Error));
+        assert_eq!(errors.count(), expected, "{endpoints}");
     }
 }
 

@@ -62,6 +62,7 @@ mod patroni;
 mod processes;
 mod project;
 mod promises;
+mod protocols;
 mod recovery;
 mod released;
 mod rented;

@@ -34,7 +34,7 @@ impl fmt::Display for SinglePointOfFailure {
 /// One component that one node or zone takes down.
 struct Outage {
     failed: String,
-    is_zone: bool,
+    failure: Failure,
     /// The failed zone, or the failed node's zone.
     zone: Option<ZoneId>,
     lost: String,
@@ -53,13 +53,14 @@ pub(super) fn new_single_points(old: &Topology, new: &Topology) -> Vec<SinglePoi
     // The zone of a node that is a single point of failure adds nothing.
     let by_nodes: BTreeSet<_> = after
         .iter()
-        .filter(|outage| !outage.is_zone)
+        .filter(|outage| !matches!(outage.failure, Failure::Zone(_)))
         .map(|outage| (outage.zone, &outage.lost, outage.is_certain))
         .collect();
     let mut losses: IndexMap<(&String, bool), Vec<String>> = IndexMap::new();
     for outage in &after {
-        let Outage { failed, is_zone, zone, lost, is_certain } = outage;
-        let is_implied = *is_zone && by_nodes.contains(&(*zone, lost, *is_certain));
+        let Outage { failed, failure, zone, lost, is_certain } = outage;
+        let is_implied =
+            matches!(failure, Failure::Zone(_)) && by_nodes.contains(&(*zone, lost, *is_certain));
         if !is_implied && !known.contains(&(failed, lost, *is_certain)) {
             losses.entry((failed, *is_certain)).or_default().push(lost.clone());
         }
@@ -79,18 +80,16 @@ fn outages(topology: &Topology) -> Vec<Outage> {
     let mut all = Vec::new();
     for single in simulation.single_losses() {
         for failure in &single.failures {
-            let is_zone = matches!(failure, Failure::Zone(_));
-            let zone = match *failure {
-                Failure::Zone(zone) => Some(zone),
-                Failure::Node(node) => simulation.zone_of(node),
-                _ => None,
+            let name = simulation.failure_name(*failure);
+            let (zone, failed) = match *failure {
+                Failure::Zone(zone) => (Some(zone), format!("zone {name}")),
+                Failure::Node(node) => (simulation.zone_of(node), name.to_string()),
+                _ => (None, name.to_string()),
             };
-            let failed =
-                format!("{}{}", if is_zone { "zone " } else { "" }, simulation.failure_name(*failure));
             for (thing, loss) in single.outcome.lost() {
                 all.push(Outage {
                     failed: failed.clone(),
-                    is_zone,
+                    failure: *failure,
                     zone,
                     lost: simulation.thing_name(thing),
                     is_certain: loss.certain,

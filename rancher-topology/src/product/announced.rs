@@ -16,10 +16,18 @@ use crate::topology::{NodeId, Service, ServiceNetwork};
 pub(crate) struct Unreachable<'t> {
     pub(crate) row: &'t ProductAnnounce,
     /// The announced value with the reason why it is wrong. `None` if the setting is missing.
-    pub(crate) wrong: Option<(String, String)>,
+    pub(crate) wrong: Option<(String, AddressFault)>,
     /// The right setting, for this image.
     pub(crate) write: &'t str,
     pub(crate) into: SettingPlace,
+}
+
+#[derive(Debug)]
+pub(crate) enum AddressFault {
+    /// The address leads elsewhere, for this reason.
+    Misleads(String),
+    /// The address is right, but the server listens on this port only at its loopback address.
+    LoopbackListener(u16),
 }
 
 impl Unreachable<'_> {
@@ -78,7 +86,7 @@ impl<'t> Needs<'t> {
     }
 
     /// Returns the first announced address with its fault, if all of them have one.
-    fn wrong_on(&self, row: &ProductAnnounce, node: NodeId) -> Option<(String, String)> {
+    fn wrong_on(&self, row: &ProductAnnounce, node: NodeId) -> Option<(String, AddressFault)> {
         let configuration = Configuration::on(self.topology, self.service, node);
         let all = configuration.values(&row.set_by).into_iter().flat_map(items);
         let faults: Option<Vec<_>> =
@@ -86,7 +94,25 @@ impl<'t> Needs<'t> {
         faults?.into_iter().next()
     }
 
-    fn fault(&self, item: &str, node: NodeId) -> Option<String> {
+    fn fault(&self, item: &str, node: NodeId) -> Option<AddressFault> {
+        if let Some(reason) = self.why_misleading(item, node) {
+            return Some(AddressFault::Misleads(reason));
+        }
+        let (host, port) = host_and_port(item);
+        if host.parse() != Ok(self.topology[node].address) {
+            return None;
+        }
+        let inside = inner_port(self.owner(), port?)?;
+        let all = settings(self.service);
+        let listeners = all.iter().filter(|setting| is_about_listening(&setting.name));
+        let listeners = listeners.filter_map(Setting::text).flat_map(items).map(host_and_port);
+        let hosts: Vec<&str> =
+            listeners.filter(|(_, own)| *own == Some(inside)).map(|(host, _)| host).collect();
+        (!hosts.is_empty() && hosts.iter().all(|host| is_loopback(host)))
+            .then_some(AddressFault::LoopbackListener(inside))
+    }
+
+    fn why_misleading(&self, item: &str, node: NodeId) -> Option<String> {
         let (topology, owner) = (self.topology, self.owner());
         let (host, port) = host_and_port(item);
         let is_bridged = owner.network != ServiceNetwork::Host;
@@ -122,19 +148,10 @@ impl<'t> Needs<'t> {
             ));
         }
         let port = port?;
-        let Some(inside) = inner_port(owner, port) else {
-            let is_known = is_bridged || !self.service.listen.is_empty();
-            let verb = if is_bridged { "publish" } else { "listen on" };
-            return is_known.then(|| format!("`{}` does not {verb} port {port}", owner.name));
-        };
-        let all = settings(self.service);
-        let listeners = all.iter().filter(|setting| is_about_listening(&setting.name));
-        let listeners = listeners.filter_map(Setting::text).flat_map(items).map(host_and_port);
-        let hosts: Vec<&str> =
-            listeners.filter(|(_, own)| *own == Some(inside)).map(|(host, _)| host).collect();
-        (!hosts.is_empty() && hosts.iter().all(|host| is_loopback(host))).then(|| {
-            format!("the server listens on port {inside} only at its loopback address; listen on `0.0.0.0`")
-        })
+        let is_known = is_bridged || !self.service.listen.is_empty();
+        let verb = if is_bridged { "publish" } else { "listen on" };
+        (is_known && inner_port(owner, port).is_none())
+            .then(|| format!("`{}` does not {verb} port {port}", owner.name))
     }
 }
 

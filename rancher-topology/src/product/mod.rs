@@ -39,7 +39,7 @@ use crate::document::{Named, PortRisk, Product, source};
 use crate::scalar::Name;
 use crate::topology::{Service, ServiceId, Topology};
 
-pub(crate) use announced::{Unreachable, inner_port};
+pub(crate) use announced::{AddressFault, Unreachable, inner_port};
 pub use answers::Question;
 pub(crate) use answers::question;
 pub(crate) use behind::{behind, long_sessions};

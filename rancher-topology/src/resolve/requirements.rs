@@ -7,28 +7,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, nearest};
 use crate::document::{Quorum, Spanned};
-use crate::product::named_or_recognised;
-use crate::scalar::Name;
+use crate::product::{inner_port, named_or_recognised};
+use crate::scalar::{Name, Ports, Protocol};
 use crate::topology::{
-    Dependency, LoadBalancerId, Membership, Requirement, ServiceId, Topology, Traffic, TrafficTarget,
+    Dependency, LoadBalancerId, Membership, PoolId, Requirement, Service, ServiceId, Topology, Traffic,
+    TrafficTarget,
 };
 
 impl Resolver<'_> {
     pub(super) fn implied_requirements(&mut self, topology: &mut Topology) {
         let mut database_ports = BTreeMap::new();
         for (client, spec) in topology.service_ids().zip(self.document.services.values()) {
+            let mut implied = of_role(topology, client);
+            let mut servers = Vec::new();
+            for traffic in &topology[client].traffic_to {
+                let requirement = of_connection(topology, client, traffic, &mut database_ports);
+                servers.push(
+                    requirement.as_ref().map_or(topology.server_name(traffic), |own| &own.word).clone(),
+                );
+                implied.extend(requirement);
+            }
             for name in &spec.works_without {
-                self.check_optional_server(topology, client, name);
+                self.check_optional_server(&topology[client], &servers, name);
             }
             topology.parts.services[client.0].works_without =
                 spec.works_without.iter().map(|name| name.value.clone()).collect();
             // A job is never reported as lost.
             if topology[client].is_job() {
                 continue;
-            }
-            let mut implied = of_role(topology, client);
-            for traffic in &topology[client].traffic_to {
-                implied.extend(of_connection(topology, client, traffic, &mut database_ports));
             }
             let service = &mut topology.parts.services[client.0];
             for requirement in implied {
@@ -41,10 +47,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn check_optional_server(&mut self, topology: &Topology, client: ServiceId, name: &Spanned<Name>) {
-        let service = &topology[client];
-        let servers: Vec<&str> =
-            service.traffic_to.iter().map(|traffic| topology.server_name(traffic).as_str()).collect();
+    fn check_optional_server(&mut self, service: &Service, servers: &[Name], name: &Spanned<Name>) {
         if let Some(required) = service.requires.iter().find(|own| own.word == name.value) {
             let message = format!("`{}` both requires `{}` and works without it", service.name, name.value);
             self.error(
@@ -52,9 +55,9 @@ impl Resolver<'_> {
                     .also(required.span, "required here")
                     .help("remove one of the two entries"),
             );
-        } else if !servers.contains(&name.as_str()) && !self.lost.values {
+        } else if !servers.contains(&name.value) && !self.lost.values {
             let message = format!("`{}` does not connect to `{}`", service.name, name.value);
-            let help = match nearest(name, servers) {
+            let help = match nearest(name, servers.iter().map(Name::as_str)) {
                 Some(near) => format!("did you mean `{near}`?"),
                 None => "`works-without` takes names from `traffic-to`: add it there, or remove it here"
                     .to_owned(),
@@ -94,7 +97,7 @@ fn of_connection(
     let what = match &traffic.to {
         TrafficTarget::Database(id) => Dependency::Database(*id),
         TrafficTarget::Services(servers)
-            if servers.iter().all(|server| uses_database(topology, client, *server, traffic)) =>
+            if servers.iter().all(|server| uses_database(topology, client, *server, traffic.ports)) =>
         {
             Dependency::Services(servers.clone())
         }
@@ -103,6 +106,7 @@ fn of_connection(
             let is_used = |port: &u16| traffic.ports.is_none_or(|asked| asked.range.contains(*port));
             ports.iter().any(is_used).then_some(Dependency::LoadBalancer(*id))?
         }
+        TrafficTarget::Pool(pool) => return of_port_of_pool(topology, client, *pool, traffic),
         _ => return None,
     };
     Some(Requirement {
@@ -113,14 +117,36 @@ fn of_connection(
     })
 }
 
+/// Finds the database behind an entry such as `data:5432`. A range of ports is for a program that examines the nodes.
+fn of_port_of_pool(
+    topology: &Topology,
+    client: ServiceId,
+    pool: PoolId,
+    traffic: &Traffic,
+) -> Option<Requirement> {
+    let asked = traffic.ports.filter(|ports| ports.protocol == Protocol::Tcp && ports.range.len() == 1)?;
+    let instances = topology[pool].nodes.iter().flat_map(|node| topology.instances_on(*node));
+    let mut servers = BTreeSet::new();
+    for server in instances.map(|instance| topology[*instance].service) {
+        if let Some(port) = inner_port(&topology[server], asked.range.first())
+            && uses_database(topology, client, server, Ports::tcp(port))
+        {
+            servers.insert(server);
+        }
+    }
+    let word = topology[*servers.first()?].name.clone();
+    let what = Dependency::Services(servers.into_iter().collect());
+    Some(Requirement { word, what, is_implied: true, span: traffic.span })
+}
+
 /// Members of one product replicate to each other, and a monitor uses other ports than the clients.
-fn uses_database(topology: &Topology, client: ServiceId, server: ServiceId, traffic: &Traffic) -> bool {
+fn uses_database(topology: &Topology, client: ServiceId, server: ServiceId, ports: Option<Ports>) -> bool {
     let Some(product) = named_or_recognised(topology, server).filter(|product| product.database) else {
         return false;
     };
     let is_peer = client == server
         || named_or_recognised(topology, client).is_some_and(|own| own.title == product.title);
-    let is_for_others = traffic.ports.is_some_and(|asked| {
+    let is_for_others = ports.is_some_and(|asked| {
         product.ports.iter().any(|port| port.is_among(asked) && !port.is_for("clients"))
     });
     !is_peer && !is_for_others && !topology[server].is_job()

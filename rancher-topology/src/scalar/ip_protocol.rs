@@ -59,6 +59,10 @@ impl Ports {
         Self { protocol: Protocol::Ip, range: PortNumber::saturating(number.into()).range() }
     }
 
+    pub(crate) fn icmp() -> Self {
+        Self::of_protocol(ICMP)
+    }
+
     /// Returns whether this is ICMP, which `ping` uses.
     pub(crate) fn is_icmp(self) -> bool {
         self.whole_protocol() == Some(ICMP)

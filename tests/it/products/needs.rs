@@ -57,7 +57,11 @@ fn one_announced_address_must_be_reachable() {
         ("A://:9092", "", "name of its container"),
         ("A://10.0.1.99:19092", "", "no node has this address"),
         ("A://${{ address }}:9092", "", "does not publish port 9092"),
-        ("A://${{ address }}:19092", "KAFKA_LISTENERS: 'A://localhost:9092'", "only at its loopback address"),
+        (
+            "A://${{ address }}:19092",
+            "KAFKA_LISTENERS: 'A://localhost:9092'",
+            "`0.0.0.0` as the host of the listener on port 9092",
+        ),
         ("A://${{ address }}:19092", "KAFKA_LISTENERS: 'A://:9092,B://localhost:9094'", ""),
         ("A://localhost:9094, B://${{ address }}:19092", "", ""),
         ("A://kafka-${{ index }}.example.com:443", "", ""),

@@ -10,7 +10,7 @@ use crate::scalar::interpolation::{NodeValue, Part, parts};
 pub(super) struct Address {
     pub(super) host: String,
     pub(super) port: Option<u16>,
-    /// The protocol, if a URL's scheme decides it.
+    /// The protocol, if a URL's scheme decides it. It is `Ip` for the argument of `ping`.
     pub(super) protocol: Option<Protocol>,
     /// The default port of a URL's scheme.
     pub(super) scheme_port: Option<u16>,
@@ -60,7 +60,7 @@ const UDP_PORTS: [u16; 8] = [53, 69, 123, 161, 162, 3478, 5060, 8125];
 
 /// Parts of the names of settings that have a server as their value.
 const SERVER_SETTINGS: &str = "host addr server endpoint url uri dsn join seed peer broker node member master primary \
-    leader upstream backend target contact connect _pass";
+    leader upstream backend target contact connect _pass multicast mcast";
 
 /// Parts of the names of settings that have clients, or the service's own address, as their value.
 const OTHER_SETTINGS: &str = "allow trust whitelist deny origin cors real_ip no_proxy advertis announce listen bind \
@@ -120,7 +120,7 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
     }
     let text = without_references(text);
     let words = words(&text);
-    let (mut all, mut setting) = (Vec::new(), name);
+    let (mut all, mut setting) = (pinged(&words), name);
     for (at, (line, word)) in words.iter().enumerate() {
         let mut is_setting = true;
         for mut address in in_word(word) {
@@ -141,6 +141,27 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
         }
         if is_setting && word.contains(char::is_alphabetic) {
             setting = word;
+        }
+    }
+    all
+}
+
+/// Returns the hosts that a `ping` command names. After another program, as in `redis-cli ping`, the word is an argument.
+fn pinged(words: &[(usize, &str)]) -> Vec<Address> {
+    const BEFORE_COMMAND: [&str; 8] = ["-c", "&&", "!", "if", "then", "until", "while", "do"];
+    let mut all = Vec::new();
+    for line in words.chunk_by(|first, second| first.0 == second.0) {
+        let is_command =
+            |at: &usize| line[*at].1 == "ping" && (*at == 0 || BEFORE_COMMAND.contains(&line[at - 1].1));
+        let Some(at) = (0..line.len()).find(is_command) else { continue };
+        let is_host = |address: &Address| {
+            address.is_numeric() || address.host.contains('.') && address.host.contains(char::is_alphabetic)
+        };
+        let arguments = line[at + 1..].iter().take_while(|(_, word)| !BEFORE_COMMAND[1..].contains(word));
+        if let Some(host) =
+            arguments.flat_map(|(_, word)| in_word(word)).find(is_host).filter(|host| host.is_bare)
+        {
+            all.push(Address { protocol: Some(Protocol::Ip), is_host: true, line: line[at].0, ..host });
         }
     }
     all

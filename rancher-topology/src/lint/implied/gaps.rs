@@ -60,6 +60,10 @@ impl<'c> Gaps<'c> {
         let (clients, servers) = (self.nodes(client), self.servers.nodes_of(connection));
         // Outside AWS, only the host firewalls filter the packets of nodes, and only inbound ones.
         let is_on_aws = *self.cx.topology.network.provider == Provider::Aws;
+        // They answer every ping.
+        if !is_on_aws && connection.port.is_icmp() {
+            return false;
+        }
         self.blocking(Direction::Inbound, clients, &servers, connection)
             .iter()
             .any(|member| is_on_aws || self.cx.topology.is_behind_host_firewall(*member))

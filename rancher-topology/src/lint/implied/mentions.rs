@@ -98,7 +98,8 @@ pub(crate) fn named_hosts(service: &Service) -> BTreeSet<String> {
 
 /// Returns whether the name of a variable shows that the service passes the address on to browsers.
 fn is_for_browsers(name: &str) -> bool {
-    const WORDS: &str = "APP_URL BROWSER CALLBACK CANONICAL CLIENT_URL CORS CSRF EXTERNAL_URL FRONTEND NEXTAUTH_URL ORIGIN ORIGINS PUBLIC \
+    const WORDS: &str = "APP_URL BROWSER CALLBACK CANONICAL CLIENT_URL CORS CSRF DOCS_URL EXTERNAL_URL FRONTEND HOMEPAGE LINK \
+                         NEXTAUTH_URL ORIGIN ORIGINS PUBLIC \
                          REACT_APP REDIRECT ROOT_URL SITE SITEURL VITE VUE_APP WEBAPP_URL WEB_URL";
     let name = format!("_{}_", name.to_ascii_uppercase().replace(['.', '-'], "_"));
     // After the name of another product, these words mean that server.

@@ -15,7 +15,7 @@ use crate::lint::ports::is_elsewhere;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::product::named_or_recognised;
 use crate::scalar::{PortRange, Protocol};
-use crate::topology::{NodeId, Probe, ServiceId, ServiceKind, ServiceNetwork};
+use crate::topology::{ExternalId, NodeId, Probe, ServiceId, ServiceKind, ServiceNetwork};
 
 pub(super) const LINT: Lint = Lint {
     id: "misdirected-address",
@@ -116,6 +116,7 @@ impl<'c> Listeners<'c> {
             (None, Some(Host::Address(ip))) => self.former_node(client, ip, mention),
             (None, None) if has_own_network && address.is_loopback() => self.localhost(client, mention),
             (None, None) if address.host == DESKTOP_HOST => self.desktop_host(client, mention),
+            (None, Some(Host::External(endpoint))) => self.endpoint_name(client, endpoint, mention),
             (None, Some(Host::Name(_))) => self.managed_database_name(client, mention),
             _ => None,
         }
@@ -156,6 +157,33 @@ impl<'c> Listeners<'c> {
             )
             .why(format!("the nodes reach it at {}, and the derived rules allow only that way", node.address))
             .help(help),
+        )
+    }
+
+    fn endpoint_name(
+        &self,
+        client: ServiceId,
+        endpoint: ExternalId,
+        mention: &Mention<'_>,
+    ) -> Option<Diagnostic> {
+        let (topology, address) = (self.gaps.cx.topology, &mention.address);
+        let endpoint = &topology[endpoint];
+        let host = endpoint.host.as_ref().map(ToString::to_string);
+        if endpoint.name.as_str() != address.host
+            || host.as_ref() == Some(&address.host)
+            || !address.is_host
+            || mention.is_defined_in_file()
+        {
+            return None;
+        }
+        let host = host.map_or_else(|| "its address".to_owned(), |host| format!("`{host}`"));
+        Some(
+            LINT.finding(
+                format!("`{}` cannot resolve `{}`", topology[client].name, endpoint.name),
+                mention.span,
+            )
+            .why("the name of an endpoint is in no DNS zone")
+            .help(format!("write {host} in its place")),
         )
     }
 

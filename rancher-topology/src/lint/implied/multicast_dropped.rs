@@ -1,14 +1,18 @@
 //! Reports packets to a multicast group that its members never get.
 
+use std::net::{IpAddr, Ipv4Addr};
+
 use itertools::Itertools as _;
 
 use super::gaps::covers;
+use super::mentions::mentions;
 use super::servers::entry;
-use crate::diagnostic::{Diagnostic, Edit, Severity};
+use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::document::Provider;
 use crate::fix::word;
-use crate::flow::{Flow, FlowEndpoint};
+use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
+use crate::scalar::{PortRange, Ports, Protocol};
 use crate::topology::ServiceId;
 
 macro_rules! with_traffic {
@@ -42,21 +46,51 @@ pub(super) const LINT: Lint = Lint {
     ..Lint::DEFAULTS
 };
 
+/// The packets of one service to one group.
+struct Multicast {
+    sender: ServiceId,
+    group: String,
+    /// `None` if a setting has only the address.
+    ports: Option<Ports>,
+    span: Span,
+}
+
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
+    let mut declared = Vec::new();
     for group in topology.external_ids().filter(|id| topology[*id].is_multicast()) {
         for flow in cx.flows.to(FlowEndpoint::External(group)) {
             let FlowEndpoint::Service(sender) = flow.client else { continue };
-            findings.found.extend(finding(cx, sender, flow));
+            declared.extend(topology[group].addresses.iter().map(|range| (sender, range)));
+            let group = topology[group].name.to_string();
+            findings
+                .found
+                .extend(finding(cx, &Multicast { sender, group, ports: Some(flow.ports), span: flow.span }));
+        }
+    }
+    for sender in topology.service_ids() {
+        for mention in mentions(cx, sender).iter().unique_by(|mention| &mention.address.host) {
+            let Ok(group) = mention.address.host.parse::<Ipv4Addr>() else { continue };
+            let is_declared =
+                declared.iter().any(|(id, range)| *id == sender && range.contains(&IpAddr::V4(group)));
+            if is_declared || !(group.is_multicast() || group.is_broadcast()) {
+                continue;
+            }
+            let range = mention.address.port.and_then(|port| PortRange::single(port).ok());
+            let ports = range.map(|range| Ports { protocol: Protocol::Udp, range });
+            let multicast = Multicast { sender, group: group.to_string(), ports, span: mention.span };
+            findings.found.extend(finding(cx, &multicast).map(|finding| mention.locate(finding)));
         }
     }
 }
 
-fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnostic> {
+fn finding(
+    cx: &Context<'_>,
+    &Multicast { sender, ref group, ports, span }: &Multicast,
+) -> Option<Diagnostic> {
     let topology = cx.topology;
-    let (name, group) = (&topology[sender].name, flow.server.name(topology));
-    let finding =
-        LINT.finding(format!("the multicast packets of `{name}` to `{group}` do not arrive"), flow.span);
+    let name = &topology[sender].name;
+    let finding = LINT.finding(format!("the multicast packets of `{name}` to `{group}` do not arrive"), span);
     let unicast = format!("list the members instead, with `${{{{ members {name} }}}}`");
     if *topology.network.provider == Provider::Aws {
         return Some(finding.why("a VPC carries no multicast and no broadcast").help(unicast));
@@ -68,17 +102,17 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
                 .help(format!("write `network: host`, or {unicast}")),
         );
     }
+    let ports = ports?;
     let is_elsewhere = |listener: ServiceId| {
         !topology[listener].placement.iter().chain(&topology[sender].placement).all_equal()
     };
     let is_declared = |listener| {
         cx.flows
-            .from(flow.client)
-            .any(|own| own.server == FlowEndpoint::Service(listener) && covers(own.ports, flow.ports))
+            .from(FlowEndpoint::Service(sender))
+            .any(|own| own.server == FlowEndpoint::Service(listener) && covers(own.ports, ports))
     };
-    let listeners = topology
-        .service_ids()
-        .filter(|id| topology[*id].listen.iter().any(|ports| covers(*ports, flow.ports)));
+    let listeners =
+        topology.service_ids().filter(|id| topology[*id].listen.iter().any(|own| covers(*own, ports)));
     let listener = listeners
         .filter(|id| is_elsewhere(*id))
         .find(|id| !topology.is_in_host_network(*id) || !is_declared(*id))?;
@@ -87,7 +121,7 @@ fn finding(cx: &Context<'_>, sender: ServiceId, flow: &Flow) -> Option<Diagnosti
         let help = format!("write `network: host` in `{listener_name}`, or {unicast}");
         return Some(finding.why("Docker passes no multicast to a published port").help(help));
     }
-    let entry = entry(listener_name, flow.ports);
+    let entry = entry(listener_name, ports);
     Some(
         finding
             .why(format!("the firewalls of `{listener_name}` have no rule for the senders"))

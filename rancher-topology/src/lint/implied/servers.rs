@@ -147,6 +147,7 @@ impl<'t> Servers<'t> {
             .chain(topology.overlays.iter().map(|own| &own.cidr))
             .chain(topology.bridges.iter().filter(|own| !own.existing).filter_map(|own| own.cidr.as_deref()))
             .chain([&*topology.network.service_network]);
+        // `multicast-dropped` judges the addresses from 224.0.0.0 on.
         let is_local = ip.is_loopback() || ip.is_unspecified() || ip.is_link_local() || ip.octets()[0] >= 224;
         (!is_local && !inside.any(|range| range.contains(&ip))).then_some(Host::Address(ip))
     }
@@ -184,6 +185,12 @@ impl<'t> Servers<'t> {
             Host::Name(_) | Host::Address(_) => (Vec::new(), vec![FlowEndpoint::Internet]),
         };
         let connection = |(server, port, listener)| Connection { host: host.clone(), server, port, listener };
+        if address.protocol == Some(Protocol::Ip) {
+            return otherwise
+                .into_iter()
+                .map(|server| connection((server, Ports::icmp(), Ports::icmp())))
+                .collect();
+        }
         let Some(number) = address.port else {
             return sockets
                 .into_iter()

@@ -128,6 +128,7 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     {
         return None;
     }
+    // `instead_of` cannot do this: all addresses of a command have one location, and the others can still be blocked.
     if super::wrong_port::finding(gaps, id, mention).is_some() {
         return None;
     }

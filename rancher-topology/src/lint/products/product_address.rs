@@ -6,7 +6,7 @@ use crate::document::{Service, SettingPlace};
 use crate::fix::{list, word};
 use crate::flow::{FlowEndpoint, Reason};
 use crate::lint::{Context, Findings, Found, Lint, edit};
-use crate::product::{Needs, Unreachable};
+use crate::product::{AddressFault, Needs, Unreachable};
 use crate::topology::ServiceId;
 
 pub(super) const LINT: Lint = Lint {
@@ -85,7 +85,17 @@ fn finding(needs: &Needs<'_>, written: &Service, address: &Unreachable<'_>) -> D
         (None, SettingPlace::Command) => format!("`{write}` in the server's command"),
         (None, _) => format!("`{write}` in its configuration file"),
     };
-    if let Some((value, why)) = &address.wrong {
+    if let Some((value, fault)) = &address.wrong {
+        let message = format!("`{name}` announces `{value}`, which other nodes cannot reach");
+        let finding = LINT.finding(message, product_of(written));
+        let why = match fault {
+            AddressFault::Misleads(why) => why,
+            AddressFault::LoopbackListener(port) => {
+                return finding
+                    .why(format!("the server listens on port {port} only at its loopback address"))
+                    .help(format!("write `0.0.0.0` as the host of the listener on port {port}"));
+            }
+        };
         let or_publish = if written.product.is_none() {
             ". If the file has that line, add the key `product`, which publishes the ports and opens them to the members"
         } else {
@@ -98,15 +108,9 @@ fn finding(needs: &Needs<'_>, written: &Service, address: &Unreachable<'_>) -> D
             }
             _ => line,
         };
-        return LINT
-            .finding(
-                format!("`{name}` announces `{value}`, which other nodes cannot reach"),
-                product_of(written),
-            )
-            .why(why)
-            .help(format!(
-                "announce the node's address and a port that it serves to other nodes: {advice}{or_publish}"
-            ));
+        return finding.why(why).help(format!(
+            "announce the node's address and a port that it serves to other nodes: {advice}{or_publish}"
+        ));
     }
     let finding = LINT
         .finding(format!("`{name}` announces the address of its container"), product_of(written))

@@ -9,6 +9,7 @@ use crate::flow::{FlowEndpoint, Reason};
 use crate::lint::{Context, Findings, Found, Input, Lint};
 use crate::policy::{Exposure, Extent, Member, RuleId, ServiceRange, Usage, private};
 use crate::scalar::{Peer, Protocol, Traffic};
+use crate::topology::Topology;
 
 pub(super) const LINT: Lint = Lint {
     id: "world-open",
@@ -17,7 +18,7 @@ pub(super) const LINT: Lint = Lint {
     reason: "Scanners find an open port within minutes, and these servers trust their network. ZooKeeper has no \
         password, Redis accepts configuration commands, and SSH faces constant password guessing. A port that expects \
         a PROXY header accepts any source address that the client claims. SSH alone is a warning, because it is \
-        made for the internet.",
+        made for the internet. In an endpoint with SSH, `allow` accepts no other port.",
     source: "CIS Amazon Web Services Foundations Benchmark, section 5 (no 0.0.0.0/0 to administration ports); AWS Security Hub, \
              control EC2.19.",
     bad: "\
@@ -127,7 +128,7 @@ fn check_sites(cx: &Context<'_>, findings: &mut Findings) {
 fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     // The same port of several pools is one finding.
-    let mut open: BTreeMap<_, BTreeSet<Span>> = BTreeMap::new();
+    let mut open: BTreeMap<_, BTreeMap<Span, FlowEndpoint>> = BTreeMap::new();
     for flow in cx.flows.from(FlowEndpoint::Internet).filter(|flow| flow.reason == Reason::Stated) {
         let Some(wire) = flow.wire(topology) else { continue };
         // `check_listeners` reports internet-facing load balancers.
@@ -148,11 +149,27 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
         let places = open
             .entry((message, server.danger, server.is_only_ssh(wire.ports), cx.allowed(&LINT, flow.span)))
             .or_default();
-        places.insert(flow.span);
+        places.insert(flow.span, flow.server);
     }
-    for ((message, danger, is_only_ssh, _), places) in open {
-        let mut places = places.into_iter();
-        let Some(first) = places.next() else { continue };
+    let mut allowances_for_ssh = BTreeSet::new();
+    for (.., is_only_ssh, allowance) in open.keys() {
+        if *is_only_ssh {
+            allowances_for_ssh.extend(*allowance);
+        }
+    }
+    for ((message, danger, is_only_ssh, allowance), places) in open {
+        let Some((&first, &server)) = places.first_key_value() else { continue };
+        // `import` and the examples accept open SSH. At the server, the finding is outside that `allow`.
+        if !is_only_ssh && allowance.is_some_and(|allowance| allowances_for_ssh.contains(&allowance)) {
+            findings.push(
+                LINT.finding(message, definition_of(topology, server).unwrap_or(first))
+                    .also(first, "opened here; the `allow` of this endpoint accepts only its SSH")
+                    .why(danger)
+                    .help("move the entry to another endpoint, with your users' network, as in `addresses: 203.0.113.0/24`"),
+            );
+            continue;
+        }
+        let places = places.into_keys().skip(1);
         findings.push(
             LINT.finding(message, first)
                 .also_up_to(MOST_PLACES, places.map(|place| (place, "and here".to_owned())))
@@ -163,6 +180,16 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
                 )
                 .warning_if(is_only_ssh),
         );
+    }
+}
+
+fn definition_of(topology: &Topology, server: FlowEndpoint) -> Option<Span> {
+    match server {
+        FlowEndpoint::Service(id) => Some(topology[id].span),
+        FlowEndpoint::Pool(id) => Some(topology[id].span),
+        FlowEndpoint::Database(id) => Some(topology[id].span),
+        FlowEndpoint::LoadBalancer(id) => Some(topology[id].span),
+        FlowEndpoint::Internet | FlowEndpoint::External(_) => None,
     }
 }
 

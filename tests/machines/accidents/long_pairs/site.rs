@@ -123,6 +123,9 @@ impl Site {
                 web["placement"] = json!("n1");
                 web["update"] = json!("start-first");
                 file["services"]["worker"] = self.container("work", json!({"volumes": "rows:/data"}));
+                if self.home != "n1" {
+                    file["allow"] = json!({"data-divided": "the worker needs no row of the site"});
+                }
             }
             Feature::Job => {
                 web["volumes"] = json!("rows:/data");
