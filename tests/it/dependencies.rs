@@ -50,6 +50,7 @@ fn a_service_needs_its_databases_unless_it_works_without_them() {
         ("traffic-to: sql", "db", true),
         ("traffic-to: 'all:5432'", "db", true),
         ("traffic-to: 'all:5432', works-without: db", "db", false),
+        ("traffic-to: 'all:5432', works-without: all", "db", false),
         ("traffic-to: 'all:1-65535'", "db", false),
         ("traffic-to: 'all:6379'", "cache", false),
         ("traffic-to: api", "api", false),
@@ -61,6 +62,13 @@ fn a_service_needs_its_databases_unless_it_works_without_them() {
         assert_eq!(lost(&topology, failed).contains("web"), is_lost, "{keys}");
         assert_eq!(topology[topology.service_named("web").unwrap()].after, []);
     }
+}
+
+#[test]
+fn each_database_behind_the_port_of_a_pool_is_required_by_itself() {
+    let second = "  db2: {image: 'postgres:17.6', placement: front, network: host, volumes: 'db2:/var/lib/postgresql/data'}\n";
+    let topology = topology(&(shop("traffic-to: 'all:5432', works-without: db") + second));
+    assert_eq!([lost(&topology, "db"), lost(&topology, "db2")], ["db", "db2 web"]);
 }
 
 #[test]

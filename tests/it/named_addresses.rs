@@ -93,6 +93,21 @@ fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
         ("traffic-to: mail\nenvironment: {SMTP_HOST: mail}", "`client` cannot resolve `mail`"),
         ("traffic-to: mail\nenvironment: {SMTP_HOST: smtp.example.net, QUEUE: mail}", ""),
         ("traffic-to: mail\nextra-hosts: 'mail:198.51.99.25'\nenvironment: {SMTP_HOST: mail}", ""),
+        ("traffic-to: mail\nenvironment: {SMTP: 'mail:587'}", "`client` cannot resolve `mail`"),
+        ("traffic-to: mail\nhostname: mail\nenvironment: {SMTP_HOST: mail}", ""),
+        ("traffic-to: mail\nfiles: {/etc/ssh.conf: 'Host mail'}", ""),
+        ("files: {/etc/vpn.conf: 'address 255.255.255.255 10'}", ""),
+        ("files: {/etc/grid.yml: \"enabled: false\\nmulticast-group: 224.2.2.3\"}", ""),
+        ("files: {/etc/site.ini: 'ping = pong.html'}", ""),
+        ("command: [sh, -c, 'ping -c1 localhost > ping.log; exec node server.js']", ""),
+        (
+            "command: [sh, -c, 'sleep 5; /bin/ping -I 10.0.0.2 example.net -c 1']",
+            "`client` connects to `example.net` on icmp, but no rule allows that",
+        ),
+        (
+            "environment: {PAYMENT_LINK_URL: 'https://example.net'}",
+            "`client` connects to `example.net` on 443/tcp, but no rule allows that",
+        ),
         ("network: host\ncommand: [ping, 10.0.0.3]", ""),
         ("command: [redis-cli, ping, a.example.net]", ""),
     ] {

@@ -4,6 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools as _;
+
 use super::Resolver;
 use crate::diagnostic::{Diagnostic, nearest};
 use crate::document::{Quorum, Spanned};
@@ -21,11 +23,16 @@ impl Resolver<'_> {
             let mut implied = of_role(topology, client);
             let mut servers = Vec::new();
             for traffic in &topology[client].traffic_to {
-                let requirement = of_connection(topology, client, traffic, &mut database_ports);
-                servers.push(
-                    requirement.as_ref().map_or(topology.server_name(traffic), |own| &own.word).clone(),
-                );
-                implied.extend(requirement);
+                let requirements = match traffic.to {
+                    TrafficTarget::Pool(pool) => of_port_of_pool(topology, client, pool, traffic),
+                    _ => Vec::from_iter(of_connection(topology, client, traffic, &mut database_ports)),
+                };
+                let server = topology.server_name(traffic);
+                servers.push(server.clone());
+                servers.extend(requirements.iter().map(|requirement| requirement.word.clone()));
+                if spec.works_without.iter().all(|name| name.value != *server) {
+                    implied.extend(requirements);
+                }
             }
             for name in &spec.works_without {
                 self.check_optional_server(&topology[client], &servers, name);
@@ -106,7 +113,6 @@ fn of_connection(
             let is_used = |port: &u16| traffic.ports.is_none_or(|asked| asked.range.contains(*port));
             ports.iter().any(is_used).then_some(Dependency::LoadBalancer(*id))?
         }
-        TrafficTarget::Pool(pool) => return of_port_of_pool(topology, client, *pool, traffic),
         _ => return None,
     };
     Some(Requirement {
@@ -117,26 +123,33 @@ fn of_connection(
     })
 }
 
-/// Finds the database behind an entry such as `data:5432`. A range of ports is for a program that examines the nodes.
+/// Finds the databases behind an entry such as `data:5432`. A range of ports is for a program that examines the nodes.
 fn of_port_of_pool(
     topology: &Topology,
     client: ServiceId,
     pool: PoolId,
     traffic: &Traffic,
-) -> Option<Requirement> {
-    let asked = traffic.ports.filter(|ports| ports.protocol == Protocol::Tcp && ports.range.len() == 1)?;
+) -> Vec<Requirement> {
+    let Some(asked) = traffic.ports.filter(|ports| ports.protocol == Protocol::Tcp && ports.range.len() == 1)
+    else {
+        return Vec::new();
+    };
     let instances = topology[pool].nodes.iter().flat_map(|node| topology.instances_on(*node));
-    let mut servers = BTreeSet::new();
-    for server in instances.map(|instance| topology[*instance].service) {
-        if let Some(port) = inner_port(&topology[server], asked.range.first())
-            && uses_database(topology, client, server, Ports::tcp(port))
-        {
-            servers.insert(server);
+    let mut all = Vec::new();
+    for server in instances.map(|instance| topology[*instance].service).unique() {
+        let port = if topology.is_in_host_network(server) && topology[server].listen.is_empty() {
+            let mut usual =
+                named_or_recognised(topology, server).into_iter().flat_map(|product| &product.ports);
+            usual.any(|port| port.is_among(asked)).then_some(asked)
+        } else {
+            inner_port(&topology[server], asked.range.first()).and_then(Ports::tcp)
+        };
+        if port.is_some() && uses_database(topology, client, server, port) {
+            let (word, what) = (topology[server].name.clone(), Dependency::Services(vec![server]));
+            all.push(Requirement { word, what, is_implied: true, span: traffic.span });
         }
     }
-    let word = topology[*servers.first()?].name.clone();
-    let what = Dependency::Services(servers.into_iter().collect());
-    Some(Requirement { word, what, is_implied: true, span: traffic.span })
+    all
 }
 
 /// Members of one product replicate to each other, and a monitor uses other ports than the clients.

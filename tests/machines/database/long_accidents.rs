@@ -85,7 +85,10 @@ fn no_confirmed_order_is_lost_unless_replication_is_asynchronous() {
     );
 
     // This shows that the test can find a lost write.
-    shop.edit("    placement: all\n", "    placement: all\n    replication: asynchronous\n");
+    shop.edit(
+        "    placement: all\n",
+        "    placement: all\n    replication: asynchronous\n    allow: {product-replication: a control}\n",
+    );
     shop.deploy("");
     let roles = await_roles(&shop.cluster);
     suffer(&mut shop, Fault::Partition, &roles[0], &roles[1..], None);

@@ -172,7 +172,7 @@ fn a_versioned_bucket_outlasts_a_thief_and_all_servers() {
     let mut servers = Servers::new(3, BUCKET);
     start_s3(&servers);
     servers.addresses.keys().for_each(|server| trust_s3(&servers, server));
-    servers.edit("* * *'}", "* * *', archive: true, secret-suffix: DB}");
+    servers.edit("archive: false", "secret-suffix: DB");
     servers.set_secret("BACKUP_PASSWORD_DB", "other");
     servers.set_secret("BACKUP_ACCESS_KEY_ID_DB", "node");
     servers.set_secret("BACKUP_SECRET_ACCESS_KEY_DB", "node-secret");

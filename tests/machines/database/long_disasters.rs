@@ -72,7 +72,6 @@ fn no_confirmed_order_is_lost_that_a_server_still_has() {
     let series = Series::chosen(1, ROUND.len(), 2 * ROUND.len());
     let mut random = Rng::with_seed(series.seed);
     let mut shop = Shop::new();
-    shop.edit("backup: \"15 3 * * *\"", "backup: {schedule: \"15 3 * * *\", archive: true}");
     shop.deploy("");
     shop.cluster.ends_with(0, "run backup-db");
     shop.open();

@@ -29,7 +29,7 @@ for user in ["postgres", "replicator"]:
 fn settings_and_restarts_keep_all_orders() {
     let mut shop = Shop::new();
     // The container firewall would stop the intruder before these ports can refuse it.
-    shop.edit("container-firewall: enforce\n", "");
+    shop.edit("container-firewall: enforce", "container-firewall: off");
     shop.deploy("");
     shop.open();
     let answers = shop.cluster.run("s1", &format!("docker exec web python -c '{INTRUDER}'"));
@@ -42,6 +42,8 @@ fn settings_and_restarts_keep_all_orders() {
 #[test]
 fn reboots_a_dead_leader_and_a_total_loss_keep_all_orders() {
     let mut shop = Shop::new();
+    // `long_disasters` restores from the archive.
+    shop.edit("backup: \"15 3 * * *\"", "backup: {schedule: \"15 3 * * *\", archive: false}");
     shop.deploy("");
     shop.open();
     switch_over(&shop, "reboot");

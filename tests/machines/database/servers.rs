@@ -31,7 +31,7 @@ databases:
     engine: postgres-17
     placement: all
     users: {shop: {password: {secret: DB_PASSWORD}}}
-    backup: {schedule: '15 3 * * *'}
+    backup: {schedule: '15 3 * * *', archive: false}
 ";
 
 pub(super) struct Servers {
@@ -100,7 +100,7 @@ impl Servers {
     }
 
     pub(super) fn add_archive(&mut self) {
-        self.edit("* * *'}", "* * *', archive: true}");
+        self.edit("archive: false", "archive: true");
     }
 
     #[track_caller]

@@ -120,7 +120,7 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
     }
     let text = without_references(text);
     let words = words(&text);
-    let (mut all, mut setting) = (pinged(&words), name);
+    let (mut all, mut setting) = (pinged(&text), name);
     for (at, (line, word)) in words.iter().enumerate() {
         let mut is_setting = true;
         for mut address in in_word(word) {
@@ -146,25 +146,30 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
     all
 }
 
-/// Returns the hosts that a `ping` command names. After another program, as in `redis-cli ping`, the word is an argument.
-fn pinged(words: &[(usize, &str)]) -> Vec<Address> {
-    const BEFORE_COMMAND: [&str; 8] = ["-c", "&&", "!", "if", "then", "until", "while", "do"];
+/// Returns the hosts that `ping` commands name.
+fn pinged(text: &str) -> Vec<Address> {
     let mut all = Vec::new();
-    for line in words.chunk_by(|first, second| first.0 == second.0) {
-        let is_command =
-            |at: &usize| line[*at].1 == "ping" && (*at == 0 || BEFORE_COMMAND.contains(&line[at - 1].1));
-        let Some(at) = (0..line.len()).find(is_command) else { continue };
-        let is_host = |address: &Address| {
-            address.is_numeric() || address.host.contains('.') && address.host.contains(char::is_alphabetic)
-        };
-        let arguments = line[at + 1..].iter().take_while(|(_, word)| !BEFORE_COMMAND[1..].contains(word));
-        if let Some(host) =
-            arguments.flat_map(|(_, word)| in_word(word)).find(is_host).filter(|host| host.is_bare)
-        {
-            all.push(Address { protocol: Some(Protocol::Ip), is_host: true, line: line[at].0, ..host });
+    for (line, code) in lines_of_code(text).filter(|(_, code)| code.contains("ping ")) {
+        for host in code.split([';', '|', '&', '(', ')', '`']).filter_map(target_of_ping) {
+            all.push(Address { protocol: Some(Protocol::Ip), is_host: true, line, ..host });
         }
     }
     all
+}
+
+/// After another program, as in `redis-cli ping`, the word is an argument. Before `=`, it is a setting.
+fn target_of_ping(command: &str) -> Option<Address> {
+    const BEFORE_PROGRAM: [&str; 10] =
+        ["sh", "bash", "-c", "exec", "!", "if", "then", "until", "while", "do"];
+    let words =
+        command.split(['>', '=']).next()?.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
+    let mut words = words.map(|word| word.rsplit_once("/bin/").map_or(word, |(_, program)| program));
+    if words.find(|word| !BEFORE_PROGRAM.contains(word))? != "ping" {
+        return None;
+    }
+    // The values of options are numbers, or come before the host.
+    let is_host = |address: &Address| address.is_numeric() || address.host.contains(char::is_alphabetic);
+    words.flat_map(in_word).rfind(is_host).filter(|host| host.is_bare)
 }
 
 /// Replaces each reference with one host, so that the work does not grow with the number of nodes.
@@ -191,12 +196,16 @@ fn without_references(text: &str) -> String {
     plain
 }
 
-/// Splits a text into words with their line numbers, and leaves out comments.
+/// Returns the lines of a text with their numbers, and leaves out comments.
+fn lines_of_code(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let lines = (1..).zip(text.lines().map(str::trim_start));
+    let lines = lines.filter(|(_, line)| !["#", "//", ";", "<!--"].iter().any(|mark| line.starts_with(mark)));
+    lines.map(|(number, line)| (number, line.split_once(" #").map_or(line, |(code, _)| code)))
+}
+
+/// Splits a text into words with their line numbers.
 fn words(text: &str) -> Vec<(usize, &str)> {
-    let lines = text.lines().map(str::trim_start).zip(1..);
-    let lines = lines.filter(|(line, _)| !["#", "//", ";", "<!--"].iter().any(|mark| line.starts_with(mark)));
-    let words = lines.flat_map(|(line, number)| {
-        let code = line.split_once(" #").map_or(line, |(code, _)| code);
+    let words = lines_of_code(text).flat_map(|(number, code)| {
         code.split(|c: char| c.is_whitespace() || "\"'`,;=()[]{}<>|".contains(c))
             .map(move |word| (number, word))
     });

@@ -98,12 +98,13 @@ pub(crate) fn named_hosts(service: &Service) -> BTreeSet<String> {
 
 /// Returns whether the name of a variable shows that the service passes the address on to browsers.
 fn is_for_browsers(name: &str) -> bool {
-    const WORDS: &str = "APP_URL BROWSER CALLBACK CANONICAL CLIENT_URL CORS CSRF DOCS_URL EXTERNAL_URL FRONTEND HOMEPAGE LINK \
+    const WORDS: &str = "APP_URL BROWSER CALLBACK CANONICAL CLIENT_URL CORS CSRF DOCS_URL EXTERNAL_URL FRONTEND \
                          NEXTAUTH_URL ORIGIN ORIGINS PUBLIC \
                          REACT_APP REDIRECT ROOT_URL SITE SITEURL VITE VUE_APP WEBAPP_URL WEB_URL";
     let name = format!("_{}_", name.to_ascii_uppercase().replace(['.', '-'], "_"));
     // After the name of another product, these words mean that server.
     matches!(name.as_str(), "_BASE_URL_" | "_APP_BASE_URL_" | "_DOMAIN_")
+        || name.ends_with("_LINK_")
         || WORDS.split(' ').any(|own| name.contains(&format!("_{own}_")))
 }
 

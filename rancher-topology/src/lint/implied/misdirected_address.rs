@@ -169,11 +169,13 @@ impl<'c> Listeners<'c> {
         let (topology, address) = (self.gaps.cx.topology, &mention.address);
         let endpoint = &topology[endpoint];
         let host = endpoint.host.as_ref().map(ToString::to_string);
-        if endpoint.name.as_str() != address.host
-            || host.as_ref() == Some(&address.host)
-            || !address.is_host
-            || mention.is_defined_in_file()
-        {
+        let has_port =
+            address.port.is_some_and(|port| endpoint.ports.iter().any(|own| own.range.contains(port)));
+        // A file can define such a name itself, as `server NAME ADDRESS` of HAProxy does.
+        let is_meant =
+            endpoint.name.as_str() == address.host && (address.is_host || has_port) && mention.file.is_none();
+        let resolves = [&host, &topology[client].options.hostname].contains(&&Some(address.host.clone()));
+        if !is_meant || resolves {
             return None;
         }
         let host = host.map_or_else(|| "its address".to_owned(), |host| format!("`{host}`"));

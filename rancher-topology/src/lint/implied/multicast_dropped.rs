@@ -1,11 +1,12 @@
 //! Reports packets to a multicast group that its members never get.
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
 use itertools::Itertools as _;
 
 use super::gaps::covers;
-use super::mentions::mentions;
+use super::mentions::{Mention, mentions};
 use super::servers::entry;
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::document::Provider;
@@ -69,19 +70,33 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         }
     }
     for sender in topology.service_ids() {
-        for mention in mentions(cx, sender).iter().unique_by(|mention| &mention.address.host) {
-            let Ok(group) = mention.address.host.parse::<Ipv4Addr>() else { continue };
-            let is_declared =
-                declared.iter().any(|(id, range)| *id == sender && range.contains(&IpAddr::V4(group)));
-            if is_declared || !(group.is_multicast() || group.is_broadcast()) {
+        let mut reported = BTreeSet::new();
+        for mention in mentions(cx, sender) {
+            let Some(group) = group_of(&mention) else { continue };
+            if declared.iter().any(|(id, range)| *id == sender && range.contains(&IpAddr::V4(group))) {
                 continue;
             }
             let range = mention.address.port.and_then(|port| PortRange::single(port).ok());
             let ports = range.map(|range| Ports { protocol: Protocol::Udp, range });
             let multicast = Multicast { sender, group: group.to_string(), ports, span: mention.span };
-            findings.found.extend(finding(cx, &multicast).map(|finding| mention.locate(finding)));
+            if let Some(finding) = finding(cx, &multicast)
+                && reported.insert(group)
+            {
+                findings.push(mention.locate(finding));
+            }
         }
     }
+}
+
+/// Returns the multicast or broadcast address to which a setting makes its service send.
+fn group_of(mention: &Mention<'_>) -> Option<Ipv4Addr> {
+    let address: Ipv4Addr = mention.address.host.parse().ok()?;
+    // Without a port, it is a netmask.
+    let is_broadcast = address.is_broadcast() && !mention.address.is_bare;
+    // Hazelcast's file keeps its group when multicast is off.
+    let text = mention.file.and_then(|file| file.text.as_deref()).unwrap_or_default();
+    let may_be_off = || text.contains("enabled: false") || text.contains("enabled=\"false\"");
+    ((address.is_multicast() || is_broadcast) && !may_be_off()).then_some(address)
 }
 
 fn finding(
