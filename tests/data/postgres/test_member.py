@@ -16,6 +16,7 @@ import fence
 import monitor
 import node
 import recovery
+import setup
 import spans
 from node import MemberError
 from positions import Member
@@ -214,6 +215,25 @@ class Restore(unittest.TestCase):
             with mock.patch("recovery.count_files", side_effect=counts), outcome:
                 recovery.unpack(repository, Path("/nowhere"), [])
             self.assertEqual(["--delta" in call.args for call in repository.call.mock_calls], [False] + [True] * (calls - 1), counts)
+
+
+class Switchover(unittest.TestCase):
+    def cluster(self, refusal):
+        cluster = mock.Mock()
+        cluster.leader.side_effect = [{"name": name, "host": name} for name in ("s1", "s1", "s2")]
+        cluster.replicas.return_value = [{"role": "sync_standby"}]
+        cluster.sql.return_value = "t"
+        cluster.request.side_effect = setup.SetupError(refusal)
+        return cluster
+
+    def test_a_slow_one_is_awaited(self):
+        cluster = self.cluster("Switchover status unknown")
+        setup.switch_over(cluster, is_synchronous=True)
+        self.assertEqual(cluster.leader.call_count, 3)
+
+    def test_a_refused_one_fails(self):
+        with self.assertRaisesRegex(setup.SetupError, "no good candidates"):
+            setup.switch_over(self.cluster("no good candidates have been found"), is_synchronous=True)
 
 
 class Dumps(unittest.TestCase):

@@ -172,7 +172,13 @@ def switch_over(cluster: Cluster, is_synchronous: bool) -> None:
     role = "sync_standby" if is_synchronous else "replica"
     wait_for("a replica that can lead", lambda: any(member["role"] == role for member in cluster.replicas()))
     cluster.sql(leader, "checkpoint")
-    print(cluster.request(leader["host"], "POST", "/switchover", {"leader": leader["name"]}))
+    try:
+        print(cluster.request(leader["host"], "POST", "/switchover", {"leader": leader["name"]}))
+    except SetupError as error:
+        # Patroni stops watching after two rounds. On busy machines, the switchover ends later.
+        if "status unknown" not in str(error):
+            raise
+    wait_for("the next leader", lambda: cluster.leader()["name"] != leader["name"])
     await_replication(cluster, leader)
 
 
