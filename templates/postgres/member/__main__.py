@@ -68,6 +68,7 @@ def perform(words: list[str]) -> None:
             fence.before_promotion()
         case ["before-rewind"]:
             fence.before_rewind()
+            archive.configure_rewind()
         case ["report"]:
             report.print_all()
         case ["take-lead", *options]:

@@ -69,6 +69,41 @@ fn a_delete_is_undone_over_sftp_and_so_is_that_restore() {
 }
 
 #[test]
+fn a_deposed_leader_follows_although_it_has_removed_the_log_since_the_last_common_checkpoint() {
+    let mut servers = Servers::new(3, SFTP);
+    servers.add_archive();
+    servers.deploy();
+    servers.await_spans(1);
+    let (cluster, roles) = (&servers.cluster, await_roles(&servers.cluster));
+    let (leader, successor) = (&roles[0], &roles[1]);
+    servers.sql(leader, "create table orders (id int); insert into orders values (1)");
+
+    // A few minutes of writes end as many segments, which is more than `wal_keep_size`.
+    let psql = "runuser -u postgres -- psql -p 15432 -At -c 'set synchronous_commit = local'";
+    let first_segment = cluster.run(
+        leader,
+        &format!("{psql} -qc checkpoint -c 'select redo_wal_file from pg_control_checkpoint()'"),
+    );
+    for _ in 0..12 {
+        cluster.run(leader, &format!("{psql} -c 'select txid_current()' -c 'select pg_switch_wal()'"));
+    }
+    servers.sql(leader, "insert into orders values (2)");
+    let log = "/var/lib/postgresql/17/rancher-gen/pg_wal";
+    cluster.wait_for(leader, &format!("! ls {log}/archive_status | grep ready"));
+    let lag = "select max(pg_current_wal_lsn() - restart_lsn) < 32e6 from pg_replication_slots";
+    cluster.wait_for(leader, &format!("{psql} -c '{lag}' | grep -x t"));
+
+    // Without its tunnel, the leader stops, and its last checkpoint reaches no replica.
+    let rule = "OUTPUT -p udp --dport 51820 -j DROP";
+    cluster.run(leader, &format!("iptables -I {rule}"));
+    eventually("a leader", || leads(cluster, successor) || leads(cluster, &roles[2]));
+    cluster.wait_for(leader, &format!("[ ! -e {log}/{first_segment} ]"));
+    cluster.run(leader, &format!("iptables -D {rule}"));
+    servers.assert_orders_on_all("1,2");
+    cluster.run(leader, "journalctl -u patroni | grep 'pg_rewind exit code=0'");
+}
+
+#[test]
 fn a_hung_storage_delays_no_write_and_leaves_a_gap_that_is_shown() {
     let mut servers = Servers::new(3, SFTP);
     servers.add_archive();

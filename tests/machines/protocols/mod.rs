@@ -1,5 +1,7 @@
 //! A protocol that is more than one connection works exactly when `validate` has no finding for it.
 
+use std::fmt::Write as _;
+
 use rancher_topology::validate;
 
 use crate::shop::{MACHINES, PEOPLE};
@@ -57,10 +59,8 @@ services:
     );
     for (name, keys) in SERVICES {
         let placement = if name == "grid" { "all" } else { "n-1" };
-        text += &format!(
-            "  {name}: {{image: 'lab/peer:1', command: [serve, {name}], placement: {placement}, stop-signal: SIGKILL, {}}}\n",
-            keys[stage]
-        );
+        let common = format!("image: 'lab/peer:1', command: [serve, {name}], stop-signal: SIGKILL");
+        writeln!(text, "  {name}: {{{common}, placement: {placement}, {}}}", keys[stage]).unwrap();
     }
     text
 }

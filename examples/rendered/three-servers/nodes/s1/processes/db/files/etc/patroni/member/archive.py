@@ -17,7 +17,7 @@ from pathlib import Path
 import positions
 import spans
 import store
-from node import DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, age_of, free_bytes, is_copy_of_machine, log, read_record, server_state, sql, wait_for, write_record
+from node import COMMAND, DATA, MARKS, MEBIBYTE, PLAIN_VARIABLES, SERVICE, Json, MemberError, age_of, free_bytes, is_copy_of_machine, log, read_record, server_state, sql, wait_for, write_record
 from positions import Member
 from repository import ARCHIVE, Repository, open_repository
 
@@ -120,6 +120,17 @@ def take_over(keys: store.Keys) -> None:
     for path in STATUS.glob("*.done"):
         if spans.SEGMENT.fullmatch(path.stem) and path.stem >= confirmed["unarchived"]:
             path.rename(path.with_suffix(".ready"))
+
+
+def configure_rewind() -> None:
+    """Lets pg_rewind fetch the log since the last common checkpoint, which the shutdown of a deposed leader can remove.
+
+    The segments that end early for the archive use up `wal_keep_size` within minutes, even with few writes.
+    PostgreSQL itself gets no such command, because a storage that hangs would then hold up the replicas.
+    """
+    record = open_record()
+    command = f"{COMMAND} pgbackrest archive-get --stanza={record['name']} %f %p" if record else "false"
+    (MARKS / "rewind.conf").write_text(f"include '{DATA}/postgresql.conf'\nrestore_command = '{command}'\n", encoding="utf-8")
 
 
 def doubt_history(timeline: int, lsn: int) -> None:
