@@ -49,6 +49,9 @@ fn a_blocked_address_gets_one_warning_whose_edit_ends_it() {
             "sites:443",
         ),
         ("placement: app\ncommand: [client, '--server=https://api.example.net']", "internet:443"),
+        ("placement: app\nenvironment: {SYSLOG_ADDR: 'logs.example.net:514'}", "internet:514/udp"),
+        ("placement: app\nenvironment: {GELF_UDP_ADDR: 'logs.example.net:12201'}", "internet:12201/udp"),
+        ("placement: app\nenvironment: {GELF_ADDR: 'logs.example.net:12201'}", "the port is `12201/udp`"),
         ("placement: app\ncommand: [ping, -i, '0.5', example.net]", "internet:icmp"),
         ("placement: app\ncommand: [sh, -c, 'until ping -c 1 10.0.0.3; do sleep 1; done']", "data:icmp"),
         ("placement: app\nfiles: {/etc/client.yml: 'targets: [git:3000]'}", "git:3000"),
@@ -98,6 +101,11 @@ fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
         ("traffic-to: mail\nfiles: {/etc/ssh.conf: 'Host mail'}", ""),
         ("files: {/etc/vpn.conf: 'address 255.255.255.255 10'}", ""),
         ("files: {/etc/grid.yml: \"enabled: false\\nmulticast-group: 224.2.2.3\"}", ""),
+        (
+            "files: {/etc/grid.yml: \"metrics:\\n  enabled: false\\njoin:\\n  multicast:\\n    multicast-group: 224.2.2.3\"}",
+            "the multicast packets of `client` to `224.2.2.3` do not arrive",
+        ),
+        ("files: {/etc/dhcpd.conf: 'option broadcast-address 10.0.0.255;'}", ""),
         ("files: {/etc/site.ini: 'ping = pong.html'}", ""),
         ("command: [sh, -c, 'ping -c1 localhost > ping.log; exec node server.js']", ""),
         (
@@ -116,6 +124,44 @@ fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
         let messages = warnings(&text).into_iter().map(|finding| finding.message).join("\n");
         assert_eq!(messages, expected, "{keys}");
     }
+}
+
+#[test]
+fn no_entry_ends_the_finding_for_a_broadcast_and_the_advice_does() {
+    let stated = "network: {name: lan, cidr: 10.0.0.0/16, subnets: {lan: {cidr: 10.0.0.0/23}}}\n";
+    for (network, address, is_broadcast) in [
+        ("", "10.0.0.255", true),
+        ("", "10.0.7.255", false),
+        (stated, "10.0.1.255", true),
+        (stated, "10.0.0.255", false),
+    ] {
+        let findings = |keys: &str, endpoint: &str| {
+            let variables = format!("environment: {{WAKE_HOST: {address}, WAKE_PORT: 9}}");
+            let text = with_client(&format!("placement: app\n{variables}\n{keys}")) + network;
+            let text = text.edited("endpoints:\n", &format!("endpoints:\n{endpoint}"));
+            warnings(&text).into_iter().map(|finding| finding.id).collect_vec()
+        };
+        let declared = |range: &str| {
+            findings("traffic-to: desks", &format!("  desks: {{addresses: {range}, ports: 9/udp}}\n"))
+        };
+        if is_broadcast {
+            assert_eq!(findings("", ""), ["multicast-dropped"], "{address}");
+            assert_eq!(declared(address), ["multicast-dropped"], "{address}");
+            assert!(declared("10.0.0.0/8").contains(&"multicast-dropped"), "{address}");
+            assert_eq!(findings("network: host", ""), [""; 0], "{address}");
+        } else {
+            assert_eq!(findings("", ""), ["undeclared-connection"], "{address}");
+            assert_eq!(declared(address), [""; 0], "{address}");
+        }
+    }
+}
+
+#[test]
+fn a_group_with_its_port_in_another_variable_needs_the_entry_for_its_listeners() {
+    let keys = "placement: [app, data]\nnetwork: host\nlisten: 4446/udp\n\
+                environment: {MCAST_GROUP: 239.1.2.3, MCAST_PORT: 4446}";
+    let helps = warnings(&with_client(keys)).into_iter().filter_map(|finding| finding.help).join("\n");
+    assert!(helps.contains("add `client:4446/udp` to `traffic-to`"), "{helps}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use crate::policy::{Admission, SecurityPolicy};
 use crate::topology::Topology;
 
 use super::Lint;
+use super::implied::{Mention, read_mentions};
 
 /// The input of a lint: a fully resolved topology and the analyses derived from it.
 ///
@@ -30,6 +31,8 @@ pub struct Context<'a> {
     /// The comparison of the flows with the declared security group rules.
     pub admission: Admission,
     allowances: Vec<Allowance>,
+    /// The addresses in the settings of each service.
+    pub(super) mentions: Vec<Vec<Mention<'a>>>,
 }
 
 impl<'a> Context<'a> {
@@ -37,7 +40,8 @@ impl<'a> Context<'a> {
         let flows = FlowGraph::of(topology);
         let policy = SecurityPolicy::of(topology, &flows);
         let admission = Admission::of(topology, &flows, &policy);
-        Self { document, topology, flows, policy, admission, allowances: document.allowances() }
+        let mentions = topology.service_ids().map(|id| read_mentions(document, topology, id)).collect();
+        Self { document, topology, flows, policy, admission, allowances: document.allowances(), mentions }
     }
 
     /// Returns whether a service is on a pool with `takes-over`, and so has probably run before.

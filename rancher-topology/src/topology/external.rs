@@ -33,13 +33,6 @@ pub struct External {
 }
 
 impl External {
-    /// Returns whether the endpoint is a multicast group, or the broadcast address.
-    pub(crate) fn is_multicast(&self) -> bool {
-        self.addresses
-            .iter()
-            .any(|range| range.addr().is_multicast() || range.addr() == std::net::Ipv4Addr::BROADCAST)
-    }
-
     /// Returns whether the addresses are unknown, so that rules allow every IPv4 address.
     #[must_use]
     pub const fn is_anywhere(&self) -> bool {

@@ -10,7 +10,7 @@ use crate::scalar::interpolation::{NodeValue, Part, parts};
 pub(super) struct Address {
     pub(super) host: String,
     pub(super) port: Option<u16>,
-    /// The protocol, if a URL's scheme decides it. It is `Ip` for the argument of `ping`.
+    /// The protocol, if a URL's scheme or the setting's name decides it. It is `Ip` for the argument of `ping`.
     pub(super) protocol: Option<Protocol>,
     /// The default port of a URL's scheme.
     pub(super) scheme_port: Option<u16>,
@@ -33,6 +33,7 @@ const SCHEMES: &[(&str, u16)] = &[
     ("ssh sftp", 22),
     ("smtp", 25),
     ("smtps", 465),
+    ("submission", 587),
     ("tftp", 69),
     ("imap", 143),
     ("imaps", 993),
@@ -55,8 +56,10 @@ const SCHEMES: &[(&str, u16)] = &[
 /// The ports of one protocol without and with TLS.
 const PLAIN_AND_TLS: [(u16, u16); 5] = [(80, 443), (143, 993), (389, 636), (1883, 8883), (5672, 5671)];
 
-/// The ports at which a client uses UDP by default: DNS, TFTP, NTP, SNMP, STUN, SIP and StatsD.
-const UDP_PORTS: [u16; 8] = [53, 69, 123, 161, 162, 3478, 5060, 8125];
+/// The ports at which a client uses UDP by default: Wake-on-LAN, DNS, TFTP, NTP, SNMP, syslog, OpenVPN, RADIUS, NetFlow,
+/// STUN, SIP, Jaeger's agent, StatsD and WireGuard.
+const UDP_PORTS: [u16; 17] =
+    [9, 53, 69, 123, 161, 162, 514, 1194, 1812, 1813, 2055, 3478, 5060, 6831, 6832, 8125, 51820];
 
 /// Parts of the names of settings that have a server as their value.
 const SERVER_SETTINGS: &str = "host addr server endpoint url uri dsn join seed peer broker node member master primary \
@@ -103,6 +106,12 @@ impl Address {
         }
     }
 
+    /// Returns whether TCP is only a guess, because neither the text nor the port's number shows the protocol.
+    pub(super) fn may_be_udp(&self) -> bool {
+        let is_known = |port| UDP_PORTS.contains(&port) || SCHEMES.iter().any(|(_, own)| *own == port);
+        self.protocol.is_none() && !self.port.is_some_and(is_known)
+    }
+
     pub(super) fn is_loopback(&self) -> bool {
         crate::scalar::is_loopback(&self.host)
     }
@@ -133,6 +142,9 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
                 || !is_plain && has_part(setting, SERVER_SETTINGS);
             if address.port.is_none() {
                 address.port = port_after(*line, &words[at + 1..], address.is_numeric());
+            }
+            if address.protocol.is_none() && names_udp(setting) {
+                address.protocol = Some(Protocol::Udp);
             }
             let is_server = address.is_host || is_certain && address.port.is_some();
             if is_server && !has_part(setting, OTHER_SETTINGS) {
@@ -274,6 +286,10 @@ pub(super) fn before_host(name: &str) -> Option<&str> {
 
 pub(super) fn port(word: &str) -> Option<u16> {
     word.parse().ok().filter(|port| *port > 0 && !word.starts_with('+'))
+}
+
+fn names_udp(setting: &str) -> bool {
+    setting.split(['_', '-', '.', ':']).take(20).any(|word| word.eq_ignore_ascii_case("udp"))
 }
 
 fn has_part(name: &str, parts: &str) -> bool {

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use super::addresses::{self, Address};
 use crate::diagnostic::{Diagnostic, Span};
+use crate::document::Document;
 use crate::lint::Context;
-use crate::topology::{ConfigFile, Database, EnvironmentValue, Probe, Service, ServiceId};
+use crate::topology::{ConfigFile, Database, EnvironmentValue, Probe, Service, ServiceId, Topology};
 
 /// An address in the settings of a service.
-pub(super) struct Mention<'t> {
+#[derive(Debug)]
+pub(in crate::lint) struct Mention<'t> {
     pub(super) address: Address,
     /// The host as the text has it. `address` has the node or the service behind a name.
     pub(super) written_host: String,
@@ -36,10 +38,18 @@ impl Mention<'_> {
 }
 
 /// Returns the addresses in the variables, commands and files of a declared service.
-pub(super) fn mentions<'t>(cx: &Context<'t>, id: ServiceId) -> Vec<Mention<'t>> {
-    let (topology, mut all) = (cx.topology, Vec::new());
-    let service = &topology[id];
-    let Some((key, written)) = cx.document.services.get_index(id.position()) else { return all };
+pub(super) fn mentions<'c>(cx: &'c Context<'c>, id: ServiceId) -> &'c [Mention<'c>] {
+    &cx.mentions[id.position()]
+}
+
+/// Reads the addresses of one service. The context keeps them, because six lints ask.
+pub(in crate::lint) fn read_mentions<'t>(
+    document: &Document,
+    topology: &'t Topology,
+    id: ServiceId,
+) -> Vec<Mention<'t>> {
+    let (service, mut all) = (&topology[id], Vec::new());
+    let Some((key, written)) = document.services.get_index(id.position()) else { return all };
     let mut add = |found: Vec<Address>, span, file, is_for_browsers| {
         for address in found {
             all.push(Mention { written_host: address.host.clone(), address, span, file, is_for_browsers });
@@ -99,8 +109,8 @@ pub(crate) fn named_hosts(service: &Service) -> BTreeSet<String> {
 /// Returns whether the name of a variable shows that the service passes the address on to browsers.
 fn is_for_browsers(name: &str) -> bool {
     const WORDS: &str = "APP_URL BROWSER CALLBACK CANONICAL CLIENT_URL CORS CSRF DOCS_URL EXTERNAL_URL FRONTEND \
-                         NEXTAUTH_URL ORIGIN ORIGINS PUBLIC \
-                         REACT_APP REDIRECT ROOT_URL SITE SITEURL VITE VUE_APP WEBAPP_URL WEB_URL";
+                         NEXTAUTH_URL ORIGIN ORIGINS PUBLIC REACT_APP REDIRECT ROOT_URL SITE SITEURL VITE VUE_APP \
+                         WEBAPP_URL WEB_URL";
     let name = format!("_{}_", name.to_ascii_uppercase().replace(['.', '-'], "_"));
     // After the name of another product, these words mean that server.
     matches!(name.as_str(), "_BASE_URL_" | "_APP_BASE_URL_" | "_DOMAIN_")
@@ -108,9 +118,9 @@ fn is_for_browsers(name: &str) -> bool {
         || WORDS.split(' ').any(|own| name.contains(&format!("_{own}_")))
 }
 
-/// Returns the value of `DB_PORT` for the variable `DB_HOST`.
+/// Returns the value of `DB_PORT` for the variable `DB_HOST`, and that of `MCAST_PORT` for `MCAST_GROUP`.
 fn port_beside(service: &Service, name: &str) -> Option<u16> {
-    let wanted = format!("{}PORT", addresses::before_host(name)?);
+    let wanted = format!("{}PORT", addresses::before_host(name).or(name.strip_suffix("GROUP"))?);
     service.environment.iter().find_map(|(name, value)| match value {
         EnvironmentValue::Literal(text) if name.eq_ignore_ascii_case(&wanted) => addresses::port(text),
         _ => None,

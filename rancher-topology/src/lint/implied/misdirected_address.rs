@@ -57,7 +57,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
         let mut seen = BTreeSet::new();
         for mention in mentions(cx, id) {
             if seen.insert((mention.address.host.clone(), mention.address.port)) {
-                findings.found.extend(listeners.finding(id, &mention).map(|finding| mention.locate(finding)));
+                findings.found.extend(listeners.finding(id, mention).map(|finding| mention.locate(finding)));
             }
         }
     }
@@ -174,7 +174,7 @@ impl<'c> Listeners<'c> {
         // A file can define such a name itself, as `server NAME ADDRESS` of HAProxy does.
         let is_meant =
             endpoint.name.as_str() == address.host && (address.is_host || has_port) && mention.file.is_none();
-        let resolves = [&host, &topology[client].options.hostname].contains(&&Some(address.host.clone()));
+        let resolves = host.as_ref() == Some(&address.host) || self.is_own_name(client, &address.host);
         if !is_meant || resolves {
             return None;
         }
@@ -265,12 +265,10 @@ impl<'c> Listeners<'c> {
     fn node_name(&self, client: ServiceId, node: NodeId, mention: &Mention<'_>) -> Option<Diagnostic> {
         let (topology, name) = (self.gaps.cx.topology, &mention.address.host);
         let owner = &topology[topology.namespace_service(client)];
-        let is_own_name =
-            |text: &String| owner.placement.iter().all(|own| topology.text_on(*own, text) == *name);
         // `product-names` reports these names on AWS. A word before a number can also be a user and a group.
         if topology[node].name.as_str() != name
             || *topology.network.provider == Provider::Aws
-            || owner.options.hostname.as_ref().is_some_and(is_own_name)
+            || self.is_own_name(client, name)
             || mention.is_defined_in_file()
             || self.gaps.servers.connections(&Host::Node(node), &mention.address).is_empty()
         {
@@ -283,6 +281,14 @@ impl<'c> Listeners<'c> {
                 .help(format!("add `{entry}` to `extra-hosts` of `{}`", owner.name))
                 .suggest(vec![Edit::append(None, ["services", &owner.name, "extra-hosts"], [word(&entry)])]),
         )
+    }
+
+    /// Returns whether a name is the `hostname` of the client's network namespace on each node.
+    fn is_own_name(&self, client: ServiceId, name: &str) -> bool {
+        let topology = self.gaps.cx.topology;
+        let owner = &topology[topology.namespace_service(client)];
+        let Some(hostname) = &owner.options.hostname else { return false };
+        owner.placement.iter().all(|node| topology.text_on(*node, hostname) == name)
     }
 
     fn localhost(&self, client: ServiceId, mention: &Mention<'_>) -> Option<Diagnostic> {

@@ -22,6 +22,7 @@ mod wrong_port;
 
 pub(crate) use gaps::Gaps;
 pub(crate) use mentions::named_hosts;
+pub(super) use mentions::{Mention, read_mentions};
 pub(crate) use undeclared_connection::declare_named;
 pub(crate) use uses::{ImpliedUses, blocked_servers};
 

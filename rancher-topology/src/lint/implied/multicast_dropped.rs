@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
+use ipnet::IpNet;
 use itertools::Itertools as _;
 
 use super::gaps::covers;
 use super::mentions::{Mention, mentions};
-use super::servers::entry;
+use super::servers::{entry, is_broadcast};
 use crate::diagnostic::{Diagnostic, Edit, Severity, Span};
 use crate::document::Provider;
 use crate::fix::word;
 use crate::flow::FlowEndpoint;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::{PortRange, Ports, Protocol};
-use crate::topology::ServiceId;
+use crate::topology::{ServiceId, Topology};
 
 macro_rules! with_traffic {
     ($entries:literal) => {
@@ -59,7 +60,11 @@ struct Multicast {
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     let mut declared = Vec::new();
-    for group in topology.external_ids().filter(|id| topology[*id].is_multicast()) {
+    let is_group = |range: &IpNet| match range.network() {
+        IpAddr::V4(first) => first.is_multicast() || is_broadcast(topology, first),
+        IpAddr::V6(first) => first.is_multicast(),
+    };
+    for group in topology.external_ids().filter(|id| topology[*id].addresses.iter().any(is_group)) {
         for flow in cx.flows.to(FlowEndpoint::External(group)) {
             let FlowEndpoint::Service(sender) = flow.client else { continue };
             declared.extend(topology[group].addresses.iter().map(|range| (sender, range)));
@@ -72,7 +77,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for sender in topology.service_ids() {
         let mut reported = BTreeSet::new();
         for mention in mentions(cx, sender) {
-            let Some(group) = group_of(&mention) else { continue };
+            let Some(group) = group_of(topology, mention) else { continue };
             if declared.iter().any(|(id, range)| *id == sender && range.contains(&IpAddr::V4(group))) {
                 continue;
             }
@@ -88,15 +93,21 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     }
 }
 
-/// Returns the multicast or broadcast address to which a setting makes its service send.
-fn group_of(mention: &Mention<'_>) -> Option<Ipv4Addr> {
+/// Returns the multicast or broadcast address in a setting, if the service sends to it.
+fn group_of(topology: &Topology, mention: &Mention<'_>) -> Option<Ipv4Addr> {
     let address: Ipv4Addr = mention.address.host.parse().ok()?;
-    // Without a port, it is a netmask.
-    let is_broadcast = address.is_broadcast() && !mention.address.is_bare;
-    // Hazelcast's file keeps its group when multicast is off.
+    // Without a port, it is a netmask, or describes a network.
+    let has_port = !mention.address.is_bare || mention.file.is_none() && mention.address.port.is_some();
+    let is_group = address.is_multicast() || has_port && is_broadcast(topology, address);
+    (is_group && !is_turned_off(mention)).then_some(address)
+}
+
+/// Hazelcast's file keeps its group when multicast is off. The switch is in the same short section.
+fn is_turned_off(mention: &Mention<'_>) -> bool {
     let text = mention.file.and_then(|file| file.text.as_deref()).unwrap_or_default();
-    let may_be_off = || text.contains("enabled: false") || text.contains("enabled=\"false\"");
-    ((address.is_multicast() || is_broadcast) && !may_be_off()).then_some(address)
+    let mut section =
+        text.lines().take(mention.address.line + 2).skip(mention.address.line.saturating_sub(3));
+    section.any(|line| line.contains("enabled: false") || line.contains("enabled=\"false\""))
 }
 
 fn finding(

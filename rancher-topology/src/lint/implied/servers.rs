@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
+use ipnet::Ipv4Net;
 use itertools::Itertools as _;
 
 use super::addresses::Address;
@@ -135,6 +136,10 @@ impl<'t> Servers<'t> {
             let is_local = domain.ends_with("localhost") || domain == "docker.internal";
             return (address.is_host && !is_local).then_some(Host::Name(name));
         };
+        // `multicast-dropped` judges these.
+        if ip.is_multicast() || is_broadcast(topology, ip) {
+            return None;
+        }
         let around = topology.external_ids().filter_map(|id| {
             let range = topology[id].addresses.iter().find(|range| range.contains(&IpAddr::V4(ip)))?;
             Some((range.prefix_len(), !topology[id].ports.is_empty(), id))
@@ -147,8 +152,8 @@ impl<'t> Servers<'t> {
             .chain(topology.overlays.iter().map(|own| &own.cidr))
             .chain(topology.bridges.iter().filter(|own| !own.existing).filter_map(|own| own.cidr.as_deref()))
             .chain([&*topology.network.service_network]);
-        // `multicast-dropped` judges the addresses from 224.0.0.0 on.
-        let is_local = ip.is_loopback() || ip.is_unspecified() || ip.is_link_local() || ip.octets()[0] >= 224;
+        let is_netmask = ip.octets()[0] >= 240;
+        let is_local = ip.is_loopback() || ip.is_unspecified() || ip.is_link_local() || is_netmask;
         (!is_local && !inside.any(|range| range.contains(&ip))).then_some(Host::Address(ip))
     }
 
@@ -267,6 +272,21 @@ impl<'t> Servers<'t> {
         all.dedup();
         all
     }
+}
+
+/// Returns whether an address means all hosts of a node's link. Without stated subnets, a link is taken to be a /24.
+pub(super) fn is_broadcast(topology: &Topology, address: Ipv4Addr) -> bool {
+    if address.is_broadcast() {
+        return true;
+    }
+    if topology.network.is_derived() {
+        let link = Ipv4Net::new_assert(address, 24).trunc();
+        return link.broadcast() == address
+            && topology.network.overlap(link).is_some()
+            && !topology.network.contains(Ipv4Net::from(address));
+    }
+    // A /31 has no broadcast address (RFC 3021).
+    topology.subnets.iter().any(|own| own.cidr.prefix_len() < 31 && own.cidr.broadcast() == address)
 }
 
 /// Returns the ports of a service that other nodes can reach, each with the ports in its container.

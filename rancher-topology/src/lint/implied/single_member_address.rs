@@ -46,8 +46,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     let servers = std::cell::LazyCell::new(|| Servers::of(topology));
     // A job is run again, and often has to address one member.
     for client in topology.service_ids().filter(|id| !topology[*id].is_job()) {
-        let mut known: BTreeMap<ServiceId, (Mention<'_>, BTreeSet<NodeId>)> = BTreeMap::new();
-        for mention in mentions(cx, client).into_iter().filter(|mention| mention.address.port.is_some()) {
+        let mut known: BTreeMap<ServiceId, (&Mention<'_>, BTreeSet<NodeId>)> = BTreeMap::new();
+        for mention in mentions(cx, client).iter().filter(|mention| mention.address.port.is_some()) {
             let Some(host @ (Host::Node(_) | Host::Members(_))) = servers.host(&mention.address) else {
                 continue;
             };

@@ -55,7 +55,7 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             if !seen.insert((mention.address.host.clone(), mention.address.port)) {
                 continue;
             }
-            let found = unresolved(&gaps, id, &mention).or_else(|| blocked(&gaps, id, &mention));
+            let found = unresolved(&gaps, id, mention).or_else(|| blocked(&gaps, id, mention));
             let Some(finding) = found.filter(|finding| reported.insert(finding.message.clone())) else {
                 continue;
             };
@@ -153,7 +153,12 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     let why = "an address in a text allows no traffic, so the packets are dropped";
     if address.port.is_some() || connections.iter().all(|own| own.server == first.server) {
         let message = format!("`{name}` connects to {}, but no rule allows that", gaps.words(first));
-        return Some(gaps.declaration(client, &connections).on(LINT.finding(message, mention.span).why(why)));
+        let mut declaration = gaps.declaration(client, &connections);
+        // No listener is known there, so an entry with the wrong protocol would end the finding too.
+        if address.may_be_udp() && matches!(first.server, FlowEndpoint::Internet | FlowEndpoint::Pool(_)) {
+            declaration.help += &format!(". If it sends UDP, the port is `{}/udp`", first.port.range);
+        }
+        return Some(declaration.on(LINT.finding(message, mention.span).why(why)));
     }
     let entries: Vec<String> =
         connections.iter().filter_map(|own| Some(format!("`{}`", own.entry(topology)?))).collect();
@@ -169,7 +174,7 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
 pub(crate) fn declare_named(gaps: &Gaps<'_>, id: ServiceId, server: FlowEndpoint) -> Option<Declaration> {
     let (topology, client) = (gaps.cx.topology, FlowEndpoint::Service(id));
     let name = server.name(topology);
-    let written = mentions(gaps.cx, id).into_iter().filter(|own| own.address.host == name);
+    let written = mentions(gaps.cx, id).iter().filter(|own| own.address.host == name);
     let written: BTreeSet<u16> = written.filter_map(|own| own.address.port).collect();
     let mut connections = match server {
         FlowEndpoint::Database(id) => {

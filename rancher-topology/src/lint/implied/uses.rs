@@ -76,7 +76,7 @@ fn implied(gaps: &Gaps<'_>) -> Vec<(FlowEndpoint, Connection)> {
     for id in topology.service_ids() {
         let service = FlowEndpoint::Service(id);
         for mention in mentions(gaps.cx, id) {
-            let possible = undeclared_connection::connections(gaps, &mention);
+            let possible = undeclared_connection::connections(gaps, mention);
             if mention.address.port.is_some() || !possible.iter().any(|own| gaps.is_declared(service, own)) {
                 all.extend(possible.into_iter().map(|own| (service, own)));
             }

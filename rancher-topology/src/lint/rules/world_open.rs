@@ -161,26 +161,18 @@ fn check_public_clients(cx: &Context<'_>, findings: &mut Findings) {
         let Some((&first, &server)) = places.first_key_value() else { continue };
         let others = places.into_keys().skip(1).map(|place| (place, "and here".to_owned()));
         // `import` and the examples accept open SSH. At the server, the finding is outside that `allow`.
-        if !is_only_ssh && allowance.is_some_and(|allowance| allowances_for_ssh.contains(&allowance)) {
-            findings.push(
-                LINT.finding(message, definition_of(topology, server).unwrap_or(first))
-                    .also(first, "opened here; beside SSH, the `allow` of an endpoint accepts no other port")
-                    .also_up_to(MOST_PLACES, others)
-                    .why(danger)
-                    .help("move the entry to another endpoint, with your users' network, as in `addresses: 203.0.113.0/24`"),
-            );
-            continue;
-        }
-        findings.push(
-            LINT.finding(message, first)
-                .also_up_to(MOST_PLACES, others)
-                .why(danger)
-                .help(
-                    "move the entry to an endpoint with your users' network, as in `addresses: 203.0.113.0/24`. If their \
-                     addresses change, write `allow: {world-open: REASON}` in this endpoint",
-                )
-                .warning_if(is_only_ssh),
-        );
+        let is_beside_ssh = !is_only_ssh && allowance.is_some_and(|own| allowances_for_ssh.contains(&own));
+        let finding = if is_beside_ssh {
+            LINT.finding(message, definition_of(topology, server).unwrap_or(first))
+                .also(first, "opened here; beside SSH, the `allow` of an endpoint accepts no other port")
+                .help("move the entry to another endpoint, with your users' network, as in `addresses: 203.0.113.0/24`")
+        } else {
+            LINT.finding(message, first).help(
+                "move the entry to an endpoint with your users' network, as in `addresses: 203.0.113.0/24`. If their \
+                 addresses change, write `allow: {world-open: REASON}` in this endpoint",
+            )
+        };
+        findings.push(finding.also_up_to(MOST_PLACES, others).why(danger).warning_if(is_only_ssh));
     }
 }
 
