@@ -50,8 +50,9 @@ fn a_blocked_address_gets_one_warning_whose_edit_ends_it() {
         ),
         ("placement: app\ncommand: [client, '--server=https://api.example.net']", "internet:443"),
         ("placement: app\nenvironment: {SYSLOG_ADDR: 'logs.example.net:514'}", "internet:514/udp"),
-        ("placement: app\nenvironment: {GELF_UDP_ADDR: 'logs.example.net:12201'}", "internet:12201/udp"),
-        ("placement: app\nenvironment: {GELF_ADDR: 'logs.example.net:12201'}", "the port is `12201/udp`"),
+        ("placement: app\nenvironment: {SYSLOG_TCP_ADDR: 'logs.example.net:514'}", "`internet:514`"),
+        ("placement: app\nenvironment: {LOG_UDP_ADDR: 'logs.example.net:5140'}", "internet:5140/udp"),
+        ("placement: app\nenvironment: {LOG_ADDR: 'logs.example.net:5140'}", "the port is `5140/udp`"),
         ("placement: app\ncommand: [ping, -i, '0.5', example.net]", "internet:icmp"),
         ("placement: app\ncommand: [sh, -c, 'until ping -c 1 10.0.0.3; do sleep 1; done']", "data:icmp"),
         ("placement: app\nfiles: {/etc/client.yml: 'targets: [git:3000]'}", "git:3000"),
@@ -90,7 +91,7 @@ fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
         ),
         (
             "environment: {WAKE_ADDR: '255.255.255.255:9'}",
-            "the multicast packets of `client` to `255.255.255.255` do not arrive",
+            "the broadcast packets of `client` to `255.255.255.255` do not arrive",
         ),
         ("network: host\nenvironment: {MDNS_ADDR: '224.0.0.251:5353'}", ""),
         ("traffic-to: mail\nenvironment: {SMTP_HOST: mail}", "`client` cannot resolve `mail`"),
@@ -102,8 +103,27 @@ fn a_group_and_the_name_of_an_endpoint_are_judged_and_an_allowed_ping_is_not() {
         ("files: {/etc/vpn.conf: 'address 255.255.255.255 10'}", ""),
         ("files: {/etc/grid.yml: \"enabled: false\\nmulticast-group: 224.2.2.3\"}", ""),
         (
-            "files: {/etc/grid.yml: \"metrics:\\n  enabled: false\\njoin:\\n  multicast:\\n    multicast-group: 224.2.2.3\"}",
+            "files: {/etc/grid.yml: \"multicast:\\n  multicast-group: 224.2.2.3\\ntcp-ip:\\n  enabled: false\"}",
             "the multicast packets of `client` to `224.2.2.3` do not arrive",
+        ),
+        (
+            "files: {/etc/wake.yml: \"host: 10.0.0.255\\nport: 9\"}",
+            "the broadcast packets of `client` to `10.0.0.255` do not arrive",
+        ),
+        (
+            "command: [ping, -b, 10.0.0.255]",
+            "the broadcast packets of `client` to `10.0.0.255` do not arrive",
+        ),
+        (
+            "environment: {API_URL: 'https://10.0.0.255'}",
+            "`client` connects to `10.0.0.255` on 443/tcp, but no rule allows that",
+        ),
+        ("environment: {SERVER_GROUP: eu.west, SERVER_PORT: 8080}", ""),
+        ("traffic-to: 'internet:5140/udp'\nenvironment: {LOG_ADDR: 'logs.example.net:5140'}", ""),
+        ("traffic-to: 'internet:514'\nenvironment: {LOG_ADDR: 'logs.example.net:514'}", ""),
+        (
+            "traffic-to: 'internet:123'\nenvironment: {NTP_SERVER: 'time.example.net:123'}",
+            "`client` connects to `time.example.net` on 123/udp, but no rule allows that",
         ),
         ("files: {/etc/dhcpd.conf: 'option broadcast-address 10.0.0.255;'}", ""),
         ("files: {/etc/site.ini: 'ping = pong.html'}", ""),
@@ -154,6 +174,15 @@ fn no_entry_ends_the_finding_for_a_broadcast_and_the_advice_does() {
             assert_eq!(declared(address), [""; 0], "{address}");
         }
     }
+}
+
+#[test]
+fn the_network_of_the_host_does_not_bring_a_broadcast_to_another_subnet() {
+    let text = with_client("placement: app\nnetwork: host\nenvironment: {WAKE_ADDR: '10.0.1.255:9'}")
+        .edited("address: 10.0.0.3", "address: 10.0.1.3");
+    let [finding] = &warnings(&text)[..] else { panic!("{:#?}", warnings(&text)) };
+    assert!(finding.help.as_ref().unwrap().starts_with("place `client` only on nodes in 10.0.1.0/24"));
+    assert_eq!(warnings(&text.edited("    placement: app\n", "    placement: data\n")), []);
 }
 
 #[test]

@@ -10,8 +10,10 @@ use crate::scalar::interpolation::{NodeValue, Part, parts};
 pub(super) struct Address {
     pub(super) host: String,
     pub(super) port: Option<u16>,
-    /// The protocol, if a URL's scheme or the setting's name decides it. It is `Ip` for the argument of `ping`.
+    /// The protocol, if a URL's scheme decides it. It is `Ip` for the argument of `ping`.
     pub(super) protocol: Option<Protocol>,
+    /// The protocol in the name of the setting, as in `GELF_UDP_ADDR`.
+    pub(super) named_protocol: Option<Protocol>,
     /// The default port of a URL's scheme.
     pub(super) scheme_port: Option<u16>,
     /// True if the word has no port, so that any port comes from another word or variable.
@@ -56,10 +58,13 @@ const SCHEMES: &[(&str, u16)] = &[
 /// The ports of one protocol without and with TLS.
 const PLAIN_AND_TLS: [(u16, u16); 5] = [(80, 443), (143, 993), (389, 636), (1883, 8883), (5672, 5671)];
 
-/// The ports at which a client uses UDP by default: Wake-on-LAN, DNS, TFTP, NTP, SNMP, syslog, OpenVPN, RADIUS, NetFlow,
-/// STUN, SIP, Jaeger's agent, StatsD and WireGuard.
-const UDP_PORTS: [u16; 17] =
-    [9, 53, 69, 123, 161, 162, 514, 1194, 1812, 1813, 2055, 3478, 5060, 6831, 6832, 8125, 51820];
+/// The ports at which a client uses UDP by default: Wake-on-LAN, DNS, TFTP, NTP, SNMP, RADIUS, NetFlow, STUN, SIP,
+/// Jaeger's agent, StatsD and WireGuard.
+const UDP_PORTS: [u16; 15] =
+    [9, 53, 69, 123, 161, 162, 1812, 1813, 2055, 3478, 5060, 6831, 6832, 8125, 51820];
+
+/// The ports at which TCP is common too: syslog, OpenVPN and GELF.
+const MOSTLY_UDP_PORTS: [u16; 3] = [514, 1194, 12201];
 
 /// Parts of the names of settings that have a server as their value.
 const SERVER_SETTINGS: &str = "host addr server endpoint url uri dsn join seed peer broker node member master primary \
@@ -77,6 +82,7 @@ impl Address {
             host: host.to_owned(),
             port,
             protocol,
+            named_protocol: None,
             scheme_port: None,
             is_bare: false,
             is_host: true,
@@ -97,19 +103,35 @@ impl Address {
 
     /// Returns the protocols that the client can use, the likely one first.
     pub(super) fn protocols(&self) -> Vec<Protocol> {
-        match self.protocol {
-            Some(protocol) => vec![protocol],
-            None if self.port.is_some_and(|port| UDP_PORTS.contains(&port)) => {
-                vec![Protocol::Udp, Protocol::Tcp]
-            }
-            None => vec![Protocol::Tcp, Protocol::Udp],
+        if let Some(protocol) = self.protocol {
+            return vec![protocol];
+        }
+        let is_udp_likely = match self.named_protocol.or(self.protocol_of_port()) {
+            Some(protocol) => protocol == Protocol::Udp,
+            None => self.port.is_some_and(|port| MOSTLY_UDP_PORTS.contains(&port)),
+        };
+        if is_udp_likely { vec![Protocol::Udp, Protocol::Tcp] } else { vec![Protocol::Tcp, Protocol::Udp] }
+    }
+
+    /// Returns whether nothing shows the protocol, or the setting's name and the port's number disagree.
+    pub(super) fn is_protocol_guessed(&self) -> bool {
+        match (self.protocol, self.named_protocol, self.protocol_of_port()) {
+            (None, None, None) => true,
+            (None, Some(named), Some(usual)) => named != usual,
+            _ => false,
         }
     }
 
-    /// Returns whether TCP is only a guess, because neither the text nor the port's number shows the protocol.
-    pub(super) fn may_be_udp(&self) -> bool {
-        let is_known = |port| UDP_PORTS.contains(&port) || SCHEMES.iter().any(|(_, own)| *own == port);
-        self.protocol.is_none() && !self.port.is_some_and(is_known)
+    fn protocol_of_port(&self) -> Option<Protocol> {
+        let port = self.port?;
+        if UDP_PORTS.contains(&port) {
+            return Some(Protocol::Udp);
+        }
+        SCHEMES.iter().any(|(_, own)| *own == port).then_some(Protocol::Tcp)
+    }
+
+    pub(super) fn is_multicast(&self) -> bool {
+        self.host.parse::<Ipv4Addr>().is_ok_and(|address| address.is_multicast())
     }
 
     pub(super) fn is_loopback(&self) -> bool {
@@ -143,12 +165,9 @@ pub(super) fn in_text(name: &str, text: &str) -> Vec<Address> {
             if address.port.is_none() {
                 address.port = port_after(*line, &words[at + 1..], address.is_numeric());
             }
-            if address.protocol.is_none() && names_udp(setting) {
-                address.protocol = Some(Protocol::Udp);
-            }
             let is_server = address.is_host || is_certain && address.port.is_some();
             if is_server && !has_part(setting, OTHER_SETTINGS) {
-                all.push(Address { line: *line, ..address });
+                all.push(Address { line: *line, named_protocol: protocol_in_name(setting), ..address });
             }
         }
         if is_setting && word.contains(char::is_alphabetic) {
@@ -256,6 +275,7 @@ fn in_word(word: &str) -> Vec<Address> {
         host: host.to_owned(),
         port,
         protocol,
+        named_protocol: None,
         is_host: scheme.is_some(),
         line: 0,
     };
@@ -288,8 +308,17 @@ pub(super) fn port(word: &str) -> Option<u16> {
     word.parse().ok().filter(|port| *port > 0 && !word.starts_with('+'))
 }
 
-fn names_udp(setting: &str) -> bool {
-    setting.split(['_', '-', '.', ':']).take(20).any(|word| word.eq_ignore_ascii_case("udp"))
+fn protocol_in_name(setting: &str) -> Option<Protocol> {
+    // `--no-udp` is a switch, and the address after it belongs to something else.
+    if !has_part(setting, SERVER_SETTINGS) {
+        return None;
+    }
+    let has_word =
+        |name| setting.split(['_', '-', '.', ':']).take(20).any(|word| word.eq_ignore_ascii_case(name));
+    [("udp", Protocol::Udp), ("tcp", Protocol::Tcp)]
+        .into_iter()
+        .find(|(name, _)| has_word(name))
+        .map(|(_, own)| own)
 }
 
 fn has_part(name: &str, parts: &str) -> bool {

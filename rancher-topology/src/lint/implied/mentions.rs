@@ -68,7 +68,7 @@ pub(in crate::lint) fn read_mentions<'t>(
         };
         found.retain(|address| !(address.is_loopback() && is_for_browsers(name)));
         for address in found.iter_mut().filter(|address| address.port.is_none()) {
-            address.port = port_beside(service, name);
+            address.port = port_beside(service, name, address);
         }
         let entry = written.environment.get_index(position);
         add(found, entry.map_or(key.span, |(_, entry)| entry.span), None, is_for_browsers(name));
@@ -119,8 +119,12 @@ fn is_for_browsers(name: &str) -> bool {
 }
 
 /// Returns the value of `DB_PORT` for the variable `DB_HOST`, and that of `MCAST_PORT` for `MCAST_GROUP`.
-fn port_beside(service: &Service, name: &str) -> Option<u16> {
-    let wanted = format!("{}PORT", addresses::before_host(name).or(name.strip_suffix("GROUP"))?);
+fn port_beside(service: &Service, name: &str, address: &Address) -> Option<u16> {
+    let start = match name.strip_suffix("GROUP") {
+        Some(start) if address.is_multicast() => start,
+        _ => addresses::before_host(name)?,
+    };
+    let wanted = format!("{start}PORT");
     service.environment.iter().find_map(|(name, value)| match value {
         EnvironmentValue::Literal(text) if name.eq_ignore_ascii_case(&wanted) => addresses::port(text),
         _ => None,

@@ -7,6 +7,7 @@
 //! `uses` finds the rules that `tighten` and the helps must keep. A `members` reference is one host, and is not expanded.
 
 mod addresses;
+mod audience;
 mod gaps;
 mod mentions;
 mod misdirected_address;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
-use ipnet::Ipv4Net;
 use itertools::Itertools as _;
 
 use super::addresses::Address;
+use super::audience::Audience;
 use crate::flow::FlowEndpoint;
 use crate::scalar::{DnsName, PortRange, Ports, Protocol};
 use crate::topology::{
@@ -137,7 +137,7 @@ impl<'t> Servers<'t> {
             return (address.is_host && !is_local).then_some(Host::Name(name));
         };
         // `multicast-dropped` judges these.
-        if ip.is_multicast() || is_broadcast(topology, ip) {
+        if Audience::of_setting(topology, address).is_some() {
             return None;
         }
         let around = topology.external_ids().filter_map(|id| {
@@ -272,21 +272,6 @@ impl<'t> Servers<'t> {
         all.dedup();
         all
     }
-}
-
-/// Returns whether an address means all hosts of a node's link. Without stated subnets, a link is taken to be a /24.
-pub(super) fn is_broadcast(topology: &Topology, address: Ipv4Addr) -> bool {
-    if address.is_broadcast() {
-        return true;
-    }
-    if topology.network.is_derived() {
-        let link = Ipv4Net::new_assert(address, 24).trunc();
-        return link.broadcast() == address
-            && topology.network.overlap(link).is_some()
-            && !topology.network.contains(Ipv4Net::from(address));
-    }
-    // A /31 has no broadcast address (RFC 3021).
-    topology.subnets.iter().any(|own| own.cidr.prefix_len() < 31 && own.cidr.broadcast() == address)
 }
 
 /// Returns the ports of a service that other nodes can reach, each with the ports in its container.

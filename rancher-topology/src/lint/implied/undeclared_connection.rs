@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::addresses::Address;
-use super::gaps::{Declaration, Gaps};
+use super::gaps::{Declaration, Gaps, covers};
 use super::mentions::{Mention, mentions};
 use super::servers::{self, Connection, Host};
 use crate::diagnostic::{Diagnostic, Edit, Severity};
@@ -11,8 +11,8 @@ use crate::fix::word;
 use crate::flow::FlowEndpoint;
 use crate::lint::ports::{address_help, is_elsewhere};
 use crate::lint::{Context, Findings, Found, Input, Lint};
-use crate::scalar::Ports;
-use crate::topology::ServiceId;
+use crate::scalar::{Ports, Protocol};
+use crate::topology::{ServiceId, Topology};
 
 pub(super) const LINT: Lint = Lint {
     id: "undeclared-connection",
@@ -154,9 +154,12 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     if address.port.is_some() || connections.iter().all(|own| own.server == first.server) {
         let message = format!("`{name}` connects to {}, but no rule allows that", gaps.words(first));
         let mut declaration = gaps.declaration(client, &connections);
-        // No listener is known there, so an entry with the wrong protocol would end the finding too.
-        if address.may_be_udp() && matches!(first.server, FlowEndpoint::Internet | FlowEndpoint::Pool(_)) {
-            declaration.help += &format!(". If it sends UDP, the port is `{}/udp`", first.port.range);
+        if let Some(other) = with_other_protocol(topology, address, first) {
+            if gaps.is_declared(client, &other) {
+                return None;
+            }
+            let protocol = if other.port.protocol == Protocol::Udp { "UDP" } else { "TCP" };
+            declaration.help += &format!(". If it uses {protocol}, the port is `{}`", other.port);
         }
         return Some(declaration.on(LINT.finding(message, mention.span).why(why)));
     }
@@ -168,6 +171,24 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
     let reminder = gaps.cx.document.reminder_of_anchor(["services", name, "traffic-to"]);
     let help = format!("add its server to `traffic-to` of `{name}`: {}{reminder}", entries.join(" or "));
     Some(finding.why(why).help(help))
+}
+
+/// Returns the other connection that an address can mean, if neither its text nor a listener shows the protocol.
+fn with_other_protocol(
+    topology: &Topology,
+    address: &Address,
+    connection: &Connection,
+) -> Option<Connection> {
+    let has_listener = match connection.server {
+        FlowEndpoint::Internet | FlowEndpoint::Pool(_) => false,
+        FlowEndpoint::External(id) => topology[id].ports.iter().any(|own| covers(*own, connection.port)),
+        _ => true,
+    };
+    if has_listener || !address.is_protocol_guessed() {
+        return None;
+    }
+    let port = Ports { protocol: address.protocols().pop()?, range: connection.port.range };
+    Some(Connection { port, listener: port, ..connection.clone() })
 }
 
 /// Returns the declaration that a service still needs after it has replaced a server's name with its address.
