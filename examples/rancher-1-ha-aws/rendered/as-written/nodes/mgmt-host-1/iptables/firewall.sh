@@ -1070,7 +1070,10 @@ status() {
             echo "$name is new and not covered: $HERE/firewall.sh load" && loaded=3
         fi
     done
-    if ! has_routing_rules; then echo "the networks of the services are not connected: $HERE/firewall.sh repair" && loaded=3; fi
+    # After `stop`, `repair` adds nothing. Loading the firewall connects the networks too.
+    if [ -n "$JUMPS" ] && ! has_routing_rules; then
+        echo "the networks of the services are not connected: $HERE/firewall.sh repair" && loaded=3
+    fi
     if [ -n "$is_open" ]; then
         echo "open for an update: $HERE/firewall.sh load ends it" && loaded=3
     fi
