@@ -32,14 +32,21 @@ fn the_file_can_be_left_out() {
         ("render --out out", 0, "out"),
         ("render other", 2, "--out <DIR>"),
         ("logs wep", 2, "`web`"),
-        ("logs topology.yaml", 2, "<SERVICE>"),
+        ("logs web wep", 2, "`web`"),
+        ("logs other", 2, "no service called `other`"),
+        ("logs other wep", 2, "`web`"),
+        ("logs --node app-2", 2, "`app-1`"),
+        ("logs topology.yaml --node app-2", 2, "`app-1`"),
+        ("exec app-2 -- true", 2, "`app-1`"),
+        ("exec pool:web -- true", 2, "the pools are: app"),
+        ("exec app uptime", 2, "write `--` before the command"),
         ("exec wep -- true", 2, "`web`"),
         ("reboot app-2 --dry-run", 2, "`app-1`"),
         ("reboot missing/file app-1", 4, "missing/file"),
         ("--environment show show", 3, "no environment called `show`"),
         ("plan other", 2, "<NEW>"),
         ("kubernetes kubeconfig --help", 0, "kubeconfig [OPTIONS] --out <FILE> [FILE]"),
-        ("logs --help", 0, "Usage: rancher-gen logs [OPTIONS] [FILE] <SERVICE>"),
+        ("logs --help", 0, "Usage: rancher-gen logs [OPTIONS] [FILE] [SERVICE]..."),
     ] {
         let result = run(line);
         assert_eq!(result.code, Some(code), "{line}: {}", result.err);

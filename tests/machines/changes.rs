@@ -1,11 +1,14 @@
 //! Planned changes of the shop.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::process::Stdio;
 
 use serde_json::Value;
 
 use crate::shop::{MACHINES, PASSWORD, PROXY, Shop};
 use crate::support::cli::assert_says;
+use crate::support::cluster::Cluster;
 use crate::support::tools::{feed, run};
 use crate::support::visitor::get;
 
@@ -125,14 +128,44 @@ fn answers_questions(shop: &Shop) {
     assert!(lines.len() == 2 && lines[0].starts_with("n-2 | ") && lines[1].starts_with("n-3 | "), "{logs}");
     assert_eq!(cluster.ends_with(0, "logs app --since 2999-01-01"), "");
     assert_says(&cluster.ends_with(0, "logs db --since 5h"), "ready to accept connections");
-    let mut follower =
-        cluster.rancher_gen("logs app -f --node n-2").stdout(std::process::Stdio::piped()).spawn().unwrap();
+    let mut follower = cluster.rancher_gen("logs app -f --node n-2").stdout(Stdio::piped()).spawn().unwrap();
     cluster.wait_for("n-2", "pgrep -f '^docker logs'");
     drop(follower.stdout.take());
     follower.wait().unwrap();
     cluster.wait_for("n-2", "! pgrep -f '^docker logs'");
     assert_eq!(feed(&mut cluster.rancher_gen("exec db -- sed s/a/$'b/"), "a\n"), "$'b\n");
     cluster.ends_with(2, "exec app --node n-3 -- ls /nowhere");
+    reads_several_logs(cluster);
+    runs_commands_on_nodes(cluster);
+}
+
+fn reads_several_logs(cluster: &Cluster) {
+    let labels = |words: &str| -> BTreeSet<String> {
+        let logs = cluster.ends_with(0, words);
+        logs.lines().filter_map(|line| Some(line.split_once(" | ")?.0.trim_end().to_owned())).collect()
+    };
+    let named = labels("logs app db -n 1");
+    assert_eq!(Vec::from_iter(&named), ["n-1 db", "n-2 app", "n-3 app"]);
+    let all = labels("logs -n 1");
+    assert!(all.is_superset(&named) && all.contains("n-3 cache"), "{all:?}");
+    assert_eq!(Vec::from_iter(labels("logs -n 1 --node n-3")), ["n-3 app", "n-3 cache"]);
+
+    let mut follower = cluster.rancher_gen("logs -f --node n-2").stdout(Stdio::piped()).spawn().unwrap();
+    cluster.wait_for("n-2", "pgrep -f '^docker logs .* app' && pgrep -f '^docker logs .* cache'");
+    follower.kill().unwrap();
+    follower.wait().unwrap();
+    cluster.wait_for("n-2", "! pgrep -f '^docker logs'");
+}
+
+fn runs_commands_on_nodes(cluster: &Cluster) {
+    cluster.ends_with(2, "exec n-2 -- ls /nowhere");
+    cluster.ends_with(0, "exec node:n-2 -- touch /run/taken");
+    assert_eq!(feed(&mut cluster.rancher_gen("exec n -- cat"), "a\n"), "n-1 | a\nn-2 | a\nn-3 | a\n");
+    let printed = cluster.ends_with(1, "exec pool:n -- mkdir /run/taken");
+    assert_says(&printed, "n-2 | mkdir: cannot create directory");
+    assert_says(&printed, "the command has not run on n-3");
+    cluster.run("n-1", "test -d /run/taken");
+    cluster.run("n-3", "test ! -e /run/taken");
 }
 
 fn nodes_change(shop: &mut Shop) {

@@ -29,6 +29,8 @@ fn parse_beside_default(command: &Command, words: &[OsString]) -> Result<ArgMatc
     let Some((position, first)) = place_of_file(command, &partial, words) else { return as_written };
     let names_file = match &first {
         None => as_written.is_ok(),
+        // A compiled program often has the name of its service.
+        Some(first) if is_lone_name_after_logs(&partial, first) => false,
         // `reboot web-1` parses too.
         Some(first) => looks_like_topology(first) || (as_written.is_ok() && is_path(first)),
     };
@@ -59,6 +61,11 @@ fn place_of_file(
         (command, matches) = (command.find_subcommand(name)?, inner);
     }
     takes_topology(command).then(|| (position, matches.get_one::<PathBuf>(FILE).cloned()))
+}
+
+fn is_lone_name_after_logs(matches: &ArgMatches, word: &Path) -> bool {
+    let is_name = word != Path::new("-") && word.extension().is_none() && word.components().count() == 1;
+    is_name && matches.subcommand_matches("logs").is_some_and(|logs| !logs.contains_id("services"))
 }
 
 fn takes_topology(command: &Command) -> bool {

@@ -93,9 +93,9 @@ enum Command {
     Status(status::Args),
     /// Send a test message to the alert webhook
     TestAlert(test_alert::Args),
-    /// Print the logs of a service from all its nodes
+    /// Print the logs of services from all their nodes
     Logs(logs::Args),
-    /// Run a command in a container of a service
+    /// Run a command in a container of a service, or on nodes
     Exec(exec::Args),
     /// Run a job now, or a command in a new container of a service
     Run(run::Args),

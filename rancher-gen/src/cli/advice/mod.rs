@@ -78,7 +78,7 @@ pub(super) fn follow(matches: &clap::ArgMatches) {
     let outside_sources = if allows_outside { " --allow-outside-sources" } else { "" };
     COMMAND_LINE.get_or_init(|| CommandLine {
         is_in_trial: name == "trial" || option == Some(&true),
-        keeps_placeholder_in_output: matches!(name, "logs" | "run")
+        keeps_placeholder_in_output: matches!(name, "exec" | "logs" | "run")
             || matches!(arguments.try_get_one("format"), Ok(Some(Format::Json))),
         input: path.map(|path| Input::new(path, environment.map(String::as_str))),
         connection: typed_options(arguments, &["user", "ssh_config", "rendered", "deployment"]),

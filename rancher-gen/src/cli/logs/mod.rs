@@ -2,11 +2,14 @@
 
 mod health_checks;
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Stdio;
+use std::sync::Mutex;
 
 use crate::exit::Exit;
 use crate::template::built_in_file;
+use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::scalar::Duration;
 
@@ -15,26 +18,28 @@ use super::Failure;
 use super::connection::ConnectionArgs;
 use super::input::Input;
 use super::instances::{Instance, NEEDS_DOCKER, environment_check, find};
-use super::remote::{Connection, MOST_AT_ONCE, Script, on_all, quoted};
+use super::remote::{Connection, MOST_AT_ONCE, Script, locked, on_all, quoted};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   rancher-gen logs cluster.yaml web
   rancher-gen logs cluster.yaml web -f
-  rancher-gen logs cluster.yaml web --since 10m
+  rancher-gen logs cluster.yaml web db --since 10m
+  rancher-gen logs cluster.yaml --node app-2 -n 5
   rancher-gen logs cluster.yaml web --node app-2 -n 1000
   rancher-gen logs cluster.yaml sites
 
-Each line starts with its node. The log of `sites` contains the failed requests of all domains. Exits with 1 if a log cannot be read.")]
+Each line starts with its node, and among several services with its service. The log of `sites` contains the failed requests of all domains. Exits with 1 if a log cannot be read.")]
 pub(super) struct Args {
     #[command(flatten)]
     input: Input,
-    /// The service, or a load balancer of the kind haproxy
-    service: String,
+    /// The services, or load balancers of the kind haproxy [default: all]
+    #[arg(value_name = "SERVICE")]
+    services: Vec<String>,
     /// Keep printing new lines, until Ctrl-C or until the containers stop
     #[arg(long, short)]
     follow: bool,
-    /// The number of lines from each node [default: 100, or all with --since]
+    /// The number of lines from each log [default: 100, or all with --since]
     #[arg(long, short = 'n', visible_alias = "tail", value_name = "N")]
     lines: Option<u32>,
     /// Leave out older lines: a duration such as 10m, or a time in UTC such as '2026-01-31 03:00'
@@ -43,7 +48,7 @@ pub(super) struct Args {
     /// Also print the lines about passed health checks
     #[arg(long)]
     health_checks: bool,
-    /// Read only this node's log
+    /// Read only this node's logs
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     #[command(flatten)]
@@ -75,56 +80,95 @@ fn exists(time: &str) -> bool {
     (1..=12).contains(&month) && (1..=days).contains(&day) && hour < 24 && minute < 60 && second < 60
 }
 
+/// The log of one instance.
+struct Log<'c> {
+    instance: &'c Instance,
+    checks: &'c HealthChecks,
+    /// The node, and the container if the node alone would be ambiguous.
+    name: String,
+    /// The logs of a node take turns, because sshd allows ten sessions and ten pending logins (sshd_config(5)).
+    turn: &'c Mutex<()>,
+}
+
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
-    let service = service_name(&topology, &args.service);
-    let instances = find(&topology, service, args.node.as_deref())?;
-    let checks = HealthChecks::of(&topology, service, args.health_checks);
-    if args.follow && instances.len() > MOST_AT_ONCE {
-        let message = format!(
-            "at most {MOST_AT_ONCE} logs can be followed, and {} has {}",
-            args.service,
-            instances.len()
-        );
-        return Err(Failure::said(Exit::Usage, message).and("choose a node with --node"));
+    let mut services = Vec::new();
+    for service in chosen_services(&topology, args)? {
+        let instances = find(&topology, service, args.node.as_deref())?;
+        services.push((service, instances, HealthChecks::of(&topology, service, args.health_checks)));
     }
-    let connection = args.connection.open(&args.input, &topology)?;
-    let label = |one: &Instance| {
-        if one.name == service { one.host.name.clone() } else { format!("{} {}", one.host.name, one.name) }
-    };
-    let width = instances.iter().map(|one| label(one).len()).max().unwrap_or(0);
-    let lines = args.lines.or_else(|| args.since.is_none().then_some(100));
-    let read_lines = if args.follow { lines } else { lines.map(|lines| checks.lines_to_read(lines)) };
-    let mut range = format!("-n {}", read_lines.map_or_else(|| "all".to_owned(), |lines| lines.to_string()));
-    range.extend(args.since.iter().map(|time| format!(" --since @{time}")));
-    let results = on_all(&instances, |one| {
-        let label = format!("{:<width$} | ", label(one));
-        match (args.follow, connection.systems_manager()) {
-            (true, None) => follow(&*connection, one, &command(one, &format!("{range} -f")), &label, &checks)
-                .map(|()| String::new()),
-            (true, Some(_)) => poll(&*connection, one, &range, &label, &checks).map(|()| String::new()),
-            (false, _) => {
-                let log = read(&*connection, one, command(one, &range))?;
-                Ok(labelled(&label, &checks.other_lines(&log, lines)))
-            }
+    let turns: BTreeMap<&str, Mutex<()>> =
+        topology.nodes.iter().map(|node| (node.name.as_str(), Mutex::default())).collect();
+    let mut logs = Vec::new();
+    for (service, instances, checks) in &services {
+        for instance in instances {
+            let node = instance.host.name.as_str();
+            let is_plain = services.len() == 1 && instance.name == *service;
+            let name = if is_plain { node.to_owned() } else { format!("{node} {}", instance.name) };
+            logs.push(Log { instance, checks, name, turn: &turns[node] });
         }
-    });
+    }
+    if args.follow && logs.len() > MOST_AT_ONCE {
+        let message = format!("at most {MOST_AT_ONCE} logs can be followed, and these are {}", logs.len());
+        return Err(
+            Failure::said(Exit::Usage, message).and("name fewer services, or choose a node with --node")
+        );
+    }
+
+    let connection = args.connection.open(&args.input, &topology)?;
+    let width = logs.iter().map(|log| log.name.len()).max().unwrap_or(0);
+    let results = on_all(&logs, |log| fetch(&*connection, log, args, &format!("{:<width$} | ", log.name)));
     let mut exit = Exit::Done;
-    for (one, result) in instances.iter().zip(results) {
+    for (log, result) in logs.iter().zip(results) {
         match result {
             Ok(text) => super::print(&text)?,
             Err(reason) => {
-                exit = super::tell_failure(&Failure::said(
-                    Exit::No,
-                    format!("{}: {}", label(one), reason.trim_end()),
-                ));
+                let message = format!("{}: {}", log.name, reason.trim_end());
+                exit = super::tell_failure(&Failure::said(Exit::No, message));
             }
         }
     }
-    if let Some(note) = checks.note() {
+    for note in services.iter().filter_map(|(.., checks)| checks.note()) {
         super::tell(&note);
     }
     Ok(exit)
+}
+
+/// Returns the named services, or else all that have a log on the chosen nodes.
+fn chosen_services<'t>(topology: &'t Topology, args: &'t Args) -> Result<Vec<&'t str>, Failure> {
+    if !args.services.is_empty() {
+        return Ok(args.services.iter().map(|name| service_name(topology, name)).unique().collect());
+    }
+    let node = args.node.as_deref().map(|name| crate::find::node(name, topology)).transpose()?;
+    let mut names = Vec::new();
+    for service in topology.services.iter().filter(|service| !service.is_in_pods()) {
+        if service.placement.iter().any(|placed| node.is_none_or(|node| node == *placed)) {
+            names.push(service.name.as_str());
+        }
+    }
+    if names.is_empty() {
+        let place = args.node.as_deref().unwrap_or("the nodes");
+        return Err(Failure::said(Exit::Usage, format!("no service has a log on {place}")));
+    }
+    Ok(names)
+}
+
+/// Returns the lines of a log with their label. With `--follow`, it prints them instead.
+fn fetch(connection: &dyn Connection, log: &Log<'_>, args: &Args, label: &str) -> Result<String, String> {
+    let lines = args.lines.or_else(|| args.since.is_none().then_some(100));
+    let read_lines = if args.follow { lines } else { lines.map(|lines| log.checks.lines_to_read(lines)) };
+    let mut range = format!("-n {}", read_lines.map_or_else(|| "all".to_owned(), |lines| lines.to_string()));
+    range.extend(args.since.iter().map(|time| format!(" --since @{time}")));
+    if !args.follow {
+        let text = read(connection, log, command(log.instance, &range))?;
+        return Ok(labelled(label, &log.checks.other_lines(&text, lines)));
+    }
+    if connection.systems_manager().is_some() {
+        poll(connection, log, &range, label)?;
+    } else {
+        follow(connection, log, &command(log.instance, &format!("{range} -f")), label)?;
+    }
+    Ok(String::new())
 }
 
 /// Returns the name of the process behind a load balancer, and any other name as it is.
@@ -156,8 +200,9 @@ const READ_SECRETS: &str = r#"set -o pipefail
 if [ -e /etc/rancher-gen/secrets.env ]; then read_secrets /etc/rancher-gen/secrets.env; fi
 [ -z "$SECRET_PROBLEMS" ] || { printf 'the secrets to mask cannot be read:\n%s' "$SECRET_PROBLEMS" >&2; exit 1; }"#;
 
-fn read(connection: &dyn Connection, instance: &Instance, script: String) -> Result<String, String> {
-    let output = connection.run(&instance.host, &Script::new(script))?;
+fn read(connection: &dyn Connection, log: &Log<'_>, script: String) -> Result<String, String> {
+    let _turn = locked(log.turn);
+    let output = connection.run(&log.instance.host, &Script::new(script))?;
     if output.succeeded { Ok(output.stdout) } else { Err(output.stdout + &output.stderr) }
 }
 
@@ -166,20 +211,14 @@ fn labelled(label: &str, lines: &[&str]) -> String {
 }
 
 /// Asks for the new lines again and again, because Systems Manager has no streams. The node's clock separates the answers.
-fn poll(
-    connection: &dyn Connection,
-    instance: &Instance,
-    range: &str,
-    label: &str,
-    checks: &HealthChecks,
-) -> Result<(), String> {
+fn poll(connection: &dyn Connection, log: &Log<'_>, range: &str, label: &str) -> Result<(), String> {
     let mut start = range.to_owned();
     loop {
-        let log = command(instance, &format!("{start} --until @$now"));
-        let answer = read(connection, instance, format!("now=$(date +%s.%6N); echo $now; {log}"))?;
-        let (now, log) = answer.split_once('\n').unwrap_or_default();
+        let reader = command(log.instance, &format!("{start} --until @$now"));
+        let answer = read(connection, log, format!("now=$(date +%s.%6N); echo $now; {reader}"))?;
+        let (now, lines) = answer.split_once('\n').unwrap_or_default();
         start = format!("--since {}", quoted(&format!("@{now}")));
-        let text = labelled(label, &checks.other_lines(log, None));
+        let text = labelled(label, &log.checks.other_lines(lines, None));
         if anstream::stdout().write_all(super::visible(&text).as_bytes()).is_err() {
             return Ok(());
         }
@@ -188,19 +227,15 @@ fn poll(
 }
 
 /// Prints the lines of a log as they come.
-fn follow(
-    connection: &dyn Connection,
-    instance: &Instance,
-    command: &str,
-    label: &str,
-    checks: &HealthChecks,
-) -> Result<(), String> {
+fn follow(connection: &dyn Connection, log: &Log<'_>, command: &str, label: &str) -> Result<(), String> {
     // The standard input ends with the connection. Without this, the reader would stay on the node.
     // It is a pipeline, so it gets a process group.
     let script = format!(
         "exec 3<&0; set -m; {{ {command}; }} </dev/null & reader=$!; set +m; {{ cat <&3; kill -- -$reader; }} >/dev/null 2>&1 & wait $reader"
     );
-    let mut child = connection.attach(&instance.host, &script, Stdio::piped(), false)?;
+    let turn = locked(log.turn);
+    let mut child = connection.attach(&log.instance.host, &script, Stdio::piped(), false)?;
+    drop(turn);
     let lines = child
         .stdout
         .take()
@@ -208,7 +243,7 @@ fn follow(
         .flat_map(|pipe| BufReader::new(pipe).split(b'\n').map_while(Result::ok));
     let mut lines = lines
         .map(|line| String::from_utf8_lossy(&line).into_owned())
-        .filter(|line| !checks.hides(line))
+        .filter(|line| !log.checks.hides(line))
         .map(|line| format!("{label}{}\n", line.trim_end_matches('\r')));
     // A closed pipe, as with `| head`, ends the command.
     let is_closed = lines.any(|line| anstream::stdout().write_all(super::visible(&line).as_bytes()).is_err());

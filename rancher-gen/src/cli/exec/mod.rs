@@ -1,5 +1,7 @@
 //! `rancher-gen exec`.
 
+mod on_nodes;
+
 use std::io::{IsTerminal as _, Read, Write as _};
 use std::process::Stdio;
 
@@ -20,17 +22,24 @@ use super::remote::{Host, SystemsManager, quoted};
   rancher-gen exec cluster.yaml db -- pg_dump -U shop > shop.sql
   rancher-gen exec cluster.yaml web console
   rancher-gen exec cluster.yaml web --node app-2 -- sh
+  rancher-gen exec cluster.yaml app-2 -- df -h
+  rancher-gen exec cluster.yaml pool:web -- uptime
 
-For a host process, the command runs on its node as root. The exit code is that
-of the command, or 255 if the node does not answer. For a job or a stopped
-container, use `rancher-gen run FILE SERVICE -- COMMAND`.
+For a host process or a node, the command runs on the node as root. The exit
+code is that of the command, or 255 if the node does not answer. For a job or a
+stopped container, use `rancher-gen run FILE SERVICE -- COMMAND`.
+
+In a pool, the command runs on one node after another, each time with the same
+input and without a terminal. The first failure ends the run, with the exit
+code 1.
 
 Through Systems Manager, the command has no terminal. It starts only after its
 input has ended, and its output appears only when it has finished.")]
 pub(super) struct Args {
     #[command(flatten)]
     input: Input,
-    /// The service
+    /// A service, a node or a pool. If a service has the same name, write `node:NAME` or `pool:NAME`
+    #[arg(value_name = "TARGET")]
     service: String,
     /// One of the service's `commands`. The arguments after `--` are appended to it
     name: Option<String>,
@@ -46,6 +55,17 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
+    if let Some(nodes) = on_nodes::named(&topology, &args.service)? {
+        if args.name.is_some() || args.node.is_some() {
+            let message = format!("{} is not a service, so it takes only a command", args.service);
+            return Err(Failure::said(Exit::Usage, message)
+                .and("write `--` before the command, and leave out --node"));
+        }
+        let connection = args.connection.open(&args.input, &topology)?;
+        let code = on_nodes::run(connection.as_ref(), &topology, &nodes, &args.command)?;
+        drop(connection);
+        std::process::exit(code)
+    }
     let instances = find(&topology, &args.service, args.node.as_deref())?;
     let instance = &instances[0];
     if instance.is_job {
