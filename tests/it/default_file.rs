@@ -39,6 +39,8 @@ fn the_file_can_be_left_out() {
         ("logs topology.yaml --node app-2", 2, "`app-1`"),
         ("exec app-2 -- true", 2, "`app-1`"),
         ("exec pool:web -- true", 2, "the pools are: app"),
+        ("logs app-1", 2, "`--node app-1`"),
+        ("exec app --node app-1 -- true", 2, "`node:app-1`"),
         ("exec app uptime", 2, "write `--` before the command"),
         ("exec wep -- true", 2, "`web`"),
         ("reboot app-2 --dry-run", 2, "`app-1`"),

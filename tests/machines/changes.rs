@@ -149,6 +149,7 @@ fn reads_several_logs(cluster: &Cluster) {
     let all = labels("logs -n 1");
     assert!(all.is_superset(&named) && all.contains("n-3 cache"), "{all:?}");
     assert_eq!(Vec::from_iter(labels("logs -n 1 --node n-3")), ["n-3 app", "n-3 cache"]);
+    assert_eq!(Vec::from_iter(labels("logs app db cache -n 1 --node n-3")), ["n-3 app", "n-3 cache"]);
 
     let mut follower = cluster.rancher_gen("logs -f --node n-2").stdout(Stdio::piped()).spawn().unwrap();
     cluster.wait_for("n-2", "pgrep -f '^docker logs .* app' && pgrep -f '^docker logs .* cache'");
@@ -163,7 +164,8 @@ fn runs_commands_on_nodes(cluster: &Cluster) {
     assert_eq!(feed(&mut cluster.rancher_gen("exec n -- cat"), "a\n"), "n-1 | a\nn-2 | a\nn-3 | a\n");
     let printed = cluster.ends_with(1, "exec pool:n -- mkdir /run/taken");
     assert_says(&printed, "n-2 | mkdir: cannot create directory");
-    assert_says(&printed, "the command has not run on n-3");
+    assert_says(&printed, "it has not run on n-3");
+    assert_says(&printed, "n-2: the command has exited with 1");
     cluster.run("n-1", "test -d /run/taken");
     cluster.run("n-3", "test ! -e /run/taken");
 }

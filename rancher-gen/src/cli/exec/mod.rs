@@ -29,9 +29,9 @@ For a host process or a node, the command runs on the node as root. The exit
 code is that of the command, or 255 if the node does not answer. For a job or a
 stopped container, use `rancher-gen run FILE SERVICE -- COMMAND`.
 
-In a pool, the command runs on one node after another, each time with the same
-input and without a terminal. The first failure ends the run, with the exit
-code 1.
+In a pool, the command starts after its input has ended, and runs on one node
+after another. Each line of its output and its errors starts with the node. The
+first failure ends the run, with the exit code 1.
 
 Through Systems Manager, the command has no terminal. It starts only after its
 input has ended, and its output appears only when it has finished.")]
@@ -39,8 +39,7 @@ pub(super) struct Args {
     #[command(flatten)]
     input: Input,
     /// A service, a node or a pool. If a service has the same name, write `node:NAME` or `pool:NAME`
-    #[arg(value_name = "TARGET")]
-    service: String,
+    target: String,
     /// One of the service's `commands`. The arguments after `--` are appended to it
     name: Option<String>,
     /// The node [default: the first node of the service]
@@ -55,34 +54,33 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
-    if let Some(nodes) = on_nodes::named(&topology, &args.service)? {
-        if args.name.is_some() || args.node.is_some() {
-            let message = format!("{} is not a service, so it takes only a command", args.service);
-            return Err(Failure::said(Exit::Usage, message)
-                .and("write `--` before the command, and leave out --node"));
-        }
-        let connection = args.connection.open(&args.input, &topology)?;
-        let code = on_nodes::run(connection.as_ref(), &topology, &nodes, &args.command)?;
-        drop(connection);
-        std::process::exit(code)
-    }
-    let instances = find(&topology, &args.service, args.node.as_deref())?;
+    let code = match on_nodes::named(&topology, &args.target)? {
+        Some(nodes) => on_nodes::run(&topology, &nodes, args)?,
+        None => run_in_service(&topology, args)?,
+    };
+    // `Exit` has only the codes of this program.
+    std::process::exit(code)
+}
+
+/// Returns the exit code.
+fn run_in_service(topology: &Topology, args: &Args) -> Result<i32, Failure> {
+    let instances = find(topology, &args.target, args.node.as_deref())?;
     let instance = &instances[0];
     if instance.is_job {
         return Err(Failure::said(
             Exit::Usage,
-            format!("{} is a job, so it does not keep running", args.service),
+            format!("{} is a job, so it does not keep running", args.target),
         )
-        .and(format!("to start it: rancher-gen run FILE {}", args.service))
+        .and(format!("to start it: rancher-gen run FILE {}", args.target))
         .and(format!(
             "to run a command in a new container: rancher-gen run FILE {} -- COMMAND",
-            args.service
+            args.target
         )));
     }
     if instances.len() > 1 {
         super::tell(&format!("note: this runs on {}; --node chooses another node\n", instance.host.name));
     }
-    let words = shell_words(&topology, &args.service, args.name.as_deref(), &args.command)?;
+    let words = shell_words(topology, &args.target, args.name.as_deref(), &args.command)?;
     let command = |has_terminal| {
         if instance.unit.is_some() {
             return words.clone();
@@ -91,13 +89,10 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     };
     let mut checks = environment_check(&instance.host);
     if instance.unit.is_none() {
-        checks = format!("{checks}; {NEEDS_DOCKER}; {}", running_check(&instance.name, &args.service));
+        checks = format!("{checks}; {NEEDS_DOCKER}; {}", running_check(&instance.name, &args.target));
     }
-    let connection = args.connection.open(&args.input, &topology)?;
-    let code = pass_through(connection.as_ref(), &instance.host, &checks, &command, Some(&command(true)))?;
-    drop(connection);
-    // `Exit` has only the codes of this program.
-    std::process::exit(code)
+    let connection = args.connection.open(&args.input, topology)?;
+    pass_through(connection.as_ref(), &instance.host, &checks, &command, Some(&command(true)))
 }
 
 /// Returns a command that ends a script unless a container runs.

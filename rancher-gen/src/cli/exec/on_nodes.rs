@@ -1,40 +1,47 @@
 //! Runs a command on a node, or on each node of a pool.
 
 use std::io::{IsTerminal as _, Read as _};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
 use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::topology::NodeId;
 
-use super::pass_through;
+use super::{Args, pass_through};
 use crate::cli::instances::environment_check;
 use crate::cli::{Failure, print, tell, tell_failure};
 use crate::exit::Exit;
 use crate::remote::{Connection, Host, Script, quoted};
 
-/// Returns the nodes that a word names, or `None` if it is a service or only resembles one.
-pub(super) fn named(topology: &Topology, word: &str) -> Result<Option<Vec<NodeId>>, Failure> {
+pub(super) enum Nodes<'t> {
+    One(NodeId),
+    Pool(&'t [NodeId]),
+}
+
+/// Returns the nodes that a word names, or `None` if it names a service.
+pub(super) fn named<'t>(topology: &'t Topology, word: &str) -> Result<Option<Nodes<'t>>, Failure> {
     let pool = |name: &str| topology.pools.iter().find(|pool| pool.name.as_str() == name);
     let pool_names = || topology.pools.iter().map(|pool| pool.name.as_str());
     if let Some(name) = word.strip_prefix("node:") {
-        return Ok(Some(vec![crate::find::node(name, topology)?]));
+        return Ok(Some(Nodes::One(crate::find::node(name, topology)?)));
     }
     if let Some(name) = word.strip_prefix("pool:") {
         let failure = || {
             Failure::said(Exit::Usage, format!("there is no pool called `{name}`"))
                 .and(format!("the pools are: {}", pool_names().join(", ")))
         };
-        return Ok(Some(pool(name).ok_or_else(failure)?.nodes.clone()));
+        return Ok(Some(Nodes::Pool(&pool(name).ok_or_else(failure)?.nodes)));
     }
     if topology.service_named(word).is_some() {
         return Ok(None);
     }
     if let Some(node) = topology.node_named(word) {
-        return Ok(Some(vec![node]));
+        return Ok(Some(Nodes::One(node)));
     }
     if let Some(pool) = pool(word) {
-        return Ok(Some(pool.nodes.clone()));
+        return Ok(Some(Nodes::Pool(&pool.nodes)));
     }
     let services = topology.services.iter().map(|service| service.name.as_str());
     let names = services.chain(topology.nodes.iter().map(|node| node.name.as_str())).chain(pool_names());
@@ -46,39 +53,50 @@ pub(super) fn named(topology: &Topology, word: &str) -> Result<Option<Vec<NodeId
 }
 
 /// Returns the exit code.
-pub(super) fn run(
-    connection: &dyn Connection,
-    topology: &Topology,
-    nodes: &[NodeId],
-    command: &[String],
-) -> Result<i32, Failure> {
-    let hosts: Vec<Host> = nodes.iter().map(|node| Host::of(topology, *node)).collect();
-    let command = command.iter().map(|word| quoted(word)).join(" ");
-    if let [host] = &hosts[..] {
-        return pass_through(
-            connection,
-            host,
-            &environment_check(host),
-            &|_| command.clone(),
-            Some(&command),
+pub(super) fn run(topology: &Topology, nodes: &Nodes<'_>, args: &Args) -> Result<i32, Failure> {
+    let not_a_service = || Failure::said(Exit::Usage, format!("{} is not a service", args.target));
+    if let Some(node) = &args.node {
+        return Err(
+            not_a_service().and(format!("for one node, write `node:{node}` in its place, without --node"))
         );
     }
-    // Otherwise the first node would use up the input, and `tee` would empty its file on the others.
-    let mut input = Vec::new();
-    if !std::io::stdin().is_terminal() {
-        std::io::stdin()
-            .read_to_end(&mut input)
-            .map_err(|error| Failure::io("the standard input", &error))?;
+    if args.name.is_some() {
+        return Err(not_a_service().and("write `--` before the command"));
     }
+    let command = args.command.iter().map(|word| quoted(word)).join(" ");
+    let connection = args.connection.open(&args.input, topology)?;
+    match nodes {
+        Nodes::One(node) => {
+            let host = Host::of(topology, *node);
+            pass_through(&*connection, &host, &environment_check(&host), &|_| command.clone(), Some(&command))
+        }
+        Nodes::Pool(nodes) => {
+            let hosts: Vec<Host> = nodes.iter().map(|node| Host::of(topology, *node)).collect();
+            run_in_pool(&*connection, &hosts, &command)
+        }
+    }
+}
+
+/// Stops at the first failure, because a command that breaks a node must not reach the rest of the pool.
+fn run_in_pool(connection: &dyn Connection, hosts: &[Host], command: &str) -> Result<i32, Failure> {
+    let input = whole_input()?;
     let width = hosts.iter().map(|host| host.name.len()).max().unwrap_or(0);
-    // A command that breaks a node must not reach the rest of the pool.
     for (position, host) in hosts.iter().enumerate() {
-        let labelled = |line: &str| format!("{:<width$} | {line}\n", host.name);
-        let Err(reason) = run_labelled(connection, host, &command, &input, &labelled) else { continue };
-        let mut failure = Failure::said(Exit::No, format!("{}: {reason}", host.name));
+        // ssh would take the exit code 255 for a failure of its own.
+        let script = Script::new(format!(
+            "{}; (exec -- {command}) 2>&1 || {{ echo \"the command has exited with $?\" >&2; exit 1; }}",
+            environment_check(host)
+        ));
+        let on_line = |line: &str| _ = print(&format!("{:<width$} | {line}\n", host.name));
+        let reason = match connection.run(host, &Script { input: &input, on_line: &on_line, ..script }) {
+            Ok(output) if output.succeeded => continue,
+            Ok(output) => output.stderr,
+            Err(reason) => reason,
+        };
+        let mut failure = Failure::said(Exit::No, format!("{}: {}", host.name, reason.trim_end()));
         let remaining = hosts[position + 1..].iter().map(|host| &host.name).join(", ");
         if !remaining.is_empty() {
-            failure = failure.and(format!("the command has not run on {remaining}"));
+            failure = failure.and(format!("it has not run on {remaining}"));
         }
         tell_failure(&failure);
         return Ok(1);
@@ -86,18 +104,18 @@ pub(super) fn run(
     Ok(0)
 }
 
-fn run_labelled(
-    connection: &dyn Connection,
-    host: &Host,
-    command: &str,
-    input: &[u8],
-    labelled: &dyn Fn(&str) -> String,
-) -> Result<(), String> {
-    let script = Script::new(format!("{}; exec -- {command}", environment_check(host)));
-    let on_line = |line: &str| _ = print(&labelled(line));
-    let output = connection.run(host, &Script { input, on_line: &on_line, ..script })?;
-    for line in output.stderr.lines() {
-        tell(&labelled(line));
+/// Reads the input for all nodes. If the first one used it up, `tee` would empty its file on the others.
+fn whole_input() -> Result<Vec<u8>, Failure> {
+    let mut input = Vec::new();
+    if std::io::stdin().is_terminal() {
+        return Ok(input);
     }
-    if output.succeeded { Ok(()) } else { Err("the command has failed".to_owned()) }
+    let (_while_reading, end) = mpsc::channel::<()>();
+    std::thread::spawn(move || {
+        if end.recv_timeout(Duration::from_secs(2)) == Err(RecvTimeoutError::Timeout) {
+            tell("note: waiting for the end of the input. If the command needs none, add </dev/null\n");
+        }
+    });
+    std::io::stdin().read_to_end(&mut input).map_err(|error| Failure::io("the standard input", &error))?;
+    Ok(input)
 }

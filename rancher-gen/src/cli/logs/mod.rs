@@ -86,8 +86,24 @@ struct Log<'c> {
     checks: &'c HealthChecks,
     /// The node, and the container if the node alone would be ambiguous.
     name: String,
-    /// The logs of a node take turns, because sshd allows ten sessions and ten pending logins (sshd_config(5)).
-    turn: &'c Mutex<()>,
+    logins: &'c Logins,
+}
+
+/// Lets the logins of a node take turns, because sshd allows ten sessions and ten pending logins (sshd_config(5)).
+#[derive(Default)]
+struct Logins {
+    /// Kept, so that a dead node costs one timeout, and not one for each log.
+    failure: Mutex<Option<String>>,
+}
+
+impl Logins {
+    fn in_turn<T>(&self, login: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
+        let mut failure = locked(&self.failure);
+        if let Some(reason) = &*failure {
+            return Err(reason.clone());
+        }
+        login().inspect_err(|reason| *failure = Some(reason.clone()))
+    }
 }
 
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
@@ -97,15 +113,15 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         let instances = find(&topology, service, args.node.as_deref())?;
         services.push((service, instances, HealthChecks::of(&topology, service, args.health_checks)));
     }
-    let turns: BTreeMap<&str, Mutex<()>> =
-        topology.nodes.iter().map(|node| (node.name.as_str(), Mutex::default())).collect();
+    let logins: BTreeMap<&str, Logins> =
+        topology.nodes.iter().map(|node| (node.name.as_str(), Logins::default())).collect();
     let mut logs = Vec::new();
     for (service, instances, checks) in &services {
         for instance in instances {
             let node = instance.host.name.as_str();
             let is_plain = services.len() == 1 && instance.name == *service;
             let name = if is_plain { node.to_owned() } else { format!("{node} {}", instance.name) };
-            logs.push(Log { instance, checks, name, turn: &turns[node] });
+            logs.push(Log { instance, checks, name, logins: &logins[node] });
         }
     }
     if args.follow && logs.len() > MOST_AT_ONCE {
@@ -117,40 +133,48 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
     let connection = args.connection.open(&args.input, &topology)?;
     let width = logs.iter().map(|log| log.name.len()).max().unwrap_or(0);
-    let results = on_all(&logs, |log| fetch(&*connection, log, args, &format!("{:<width$} | ", log.name)));
-    let mut exit = Exit::Done;
-    for (log, result) in logs.iter().zip(results) {
-        match result {
-            Ok(text) => super::print(&text)?,
-            Err(reason) => {
-                let message = format!("{}: {}", log.name, reason.trim_end());
-                exit = super::tell_failure(&Failure::said(Exit::No, message));
-            }
+    let texts = on_all(&logs, |log| {
+        let text = fetch(&*connection, log, args, &format!("{:<width$} | ", log.name));
+        // The other logs can be followed for hours, so this cannot wait.
+        if let Err(reason) = &text {
+            super::tell_failure(&Failure::said(Exit::No, format!("{}: {}", log.name, reason.trim_end())));
         }
+        text.ok()
+    });
+    for text in texts.iter().flatten() {
+        super::print(text)?;
     }
     for note in services.iter().filter_map(|(.., checks)| checks.note()) {
         super::tell(&note);
     }
-    Ok(exit)
+    Ok(if texts.contains(&None) { Exit::No } else { Exit::Done })
 }
 
-/// Returns the named services, or else all that have a log on the chosen nodes.
-fn chosen_services<'t>(topology: &'t Topology, args: &'t Args) -> Result<Vec<&'t str>, Failure> {
-    if !args.services.is_empty() {
-        return Ok(args.services.iter().map(|name| service_name(topology, name)).unique().collect());
-    }
-    let node = args.node.as_deref().map(|name| crate::find::node(name, topology)).transpose()?;
-    let mut names = Vec::new();
-    for service in topology.services.iter().filter(|service| !service.is_in_pods()) {
-        if service.placement.iter().any(|placed| node.is_none_or(|node| node == *placed)) {
-            names.push(service.name.as_str());
+/// Returns the named services, or else all. Of several, `--node` keeps those that run there.
+fn chosen_services<'t>(topology: &'t Topology, args: &Args) -> Result<Vec<&'t str>, Failure> {
+    let mut services = Vec::new();
+    for name in args.services.iter().map(|name| service_name(topology, name)).unique() {
+        let mut id = crate::find::service(topology, name);
+        if topology.node_named(name).is_some() {
+            id = id
+                .map_err(|failure| failure.and(format!("for the logs of that node, write `--node {name}`")));
         }
+        services.push(&topology[id?]);
     }
-    if names.is_empty() {
+    if args.services.is_empty() {
+        services.extend(topology.services.iter().filter(|service| !service.is_in_pods()));
+    }
+    if let Some(name) = &args.node
+        && args.services.len() != 1
+    {
+        let node = crate::find::node(name, topology)?;
+        services.retain(|service| service.placement.contains(&node));
+    }
+    if services.is_empty() {
         let place = args.node.as_deref().unwrap_or("the nodes");
-        return Err(Failure::said(Exit::Usage, format!("no service has a log on {place}")));
+        return Err(Failure::said(Exit::Usage, format!("there is no such log on {place}")));
     }
-    Ok(names)
+    Ok(services.into_iter().map(|service| service.name.as_str()).collect())
 }
 
 /// Returns the lines of a log with their label. With `--follow`, it prints them instead.
@@ -201,8 +225,7 @@ if [ -e /etc/rancher-gen/secrets.env ]; then read_secrets /etc/rancher-gen/secre
 [ -z "$SECRET_PROBLEMS" ] || { printf 'the secrets to mask cannot be read:\n%s' "$SECRET_PROBLEMS" >&2; exit 1; }"#;
 
 fn read(connection: &dyn Connection, log: &Log<'_>, script: String) -> Result<String, String> {
-    let _turn = locked(log.turn);
-    let output = connection.run(&log.instance.host, &Script::new(script))?;
+    let output = log.logins.in_turn(|| connection.run(&log.instance.host, &Script::new(script)))?;
     if output.succeeded { Ok(output.stdout) } else { Err(output.stdout + &output.stderr) }
 }
 
@@ -233,9 +256,8 @@ fn follow(connection: &dyn Connection, log: &Log<'_>, command: &str, label: &str
     let script = format!(
         "exec 3<&0; set -m; {{ {command}; }} </dev/null & reader=$!; set +m; {{ cat <&3; kill -- -$reader; }} >/dev/null 2>&1 & wait $reader"
     );
-    let turn = locked(log.turn);
-    let mut child = connection.attach(&log.instance.host, &script, Stdio::piped(), false)?;
-    drop(turn);
+    let mut child =
+        log.logins.in_turn(|| connection.attach(&log.instance.host, &script, Stdio::piped(), false))?;
     let lines = child
         .stdout
         .take()
