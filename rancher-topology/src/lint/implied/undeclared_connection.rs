@@ -159,7 +159,8 @@ fn blocked(gaps: &Gaps<'_>, id: ServiceId, mention: &Mention<'_>) -> Option<Diag
                 return None;
             }
             let protocol = if other.port.protocol == Protocol::Udp { "UDP" } else { "TCP" };
-            declaration.help += &format!(". If it uses {protocol}, the port is `{}`", other.port);
+            declaration.help =
+                format!("{}. If it uses {protocol}, the port is `{}`", declaration.help, other.port);
         }
         return Some(declaration.on(LINT.finding(message, mention.span).why(why)));
     }
