@@ -26,7 +26,7 @@ use super::remote::{Host, SystemsManager, quoted};
   rancher-gen exec cluster.yaml pool:web -- uptime
 
 For a host process or a node, the command runs on the node as root. The exit
-code is that of the command, or 255 if the node does not answer. For a job or a
+code is the command's code, or 255 if the node does not answer. For a job or a
 stopped container, use `rancher-gen run FILE SERVICE -- COMMAND`.
 
 In a pool, the command starts after its input has ended, and runs on one node

@@ -82,7 +82,7 @@ fn run_in_pool(connection: &dyn Connection, hosts: &[Host], command: &str) -> Re
     let input = whole_input()?;
     let width = hosts.iter().map(|host| host.name.len()).max().unwrap_or(0);
     for (position, host) in hosts.iter().enumerate() {
-        // ssh would take the exit code 255 for a failure of its own.
+        // The exit code 255 would look like a failed ssh connection.
         let script = Script::new(format!(
             "{}; (exec -- {command}) 2>&1 || {{ echo \"the command has exited with $?\" >&2; exit 1; }}",
             environment_check(host)

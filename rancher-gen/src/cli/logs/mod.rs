@@ -125,7 +125,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
         }
     }
     if args.follow && logs.len() > MOST_AT_ONCE {
-        let message = format!("at most {MOST_AT_ONCE} logs can be followed, and these are {}", logs.len());
+        let message = format!("at most {MOST_AT_ONCE} logs can be followed, but {} are chosen", logs.len());
         return Err(
             Failure::said(Exit::Usage, message).and("name fewer services, or choose a node with --node")
         );
@@ -150,7 +150,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(if texts.contains(&None) { Exit::No } else { Exit::Done })
 }
 
-/// Returns the named services, or else all. Of several, `--node` keeps those that run there.
+/// Returns the named services, or else all. Among several, `--node` keeps only the services on that node.
 fn chosen_services<'t>(topology: &'t Topology, args: &Args) -> Result<Vec<&'t str>, Failure> {
     let mut services = Vec::new();
     for name in args.services.iter().map(|name| service_name(topology, name)).unique() {
