@@ -1,7 +1,7 @@
 //! Finds the parts of a topology that arguments name, or explains their absence.
 
 use rancher_topology::diagnostic::nearest;
-use rancher_topology::topology::{Kubernetes, NodeId, ServiceId, Topology};
+use rancher_topology::topology::{Kubernetes, NodeId, Pool, ServiceId, Topology};
 
 use crate::error::{Error, ErrorKind};
 use crate::exit::Exit;
@@ -28,6 +28,14 @@ pub(crate) fn node(name: &str, topology: &Topology) -> Result<NodeId, Error> {
             Some(near) => failure.and(format!("did you mean `{near}`?")),
             None => failure.and("rancher-gen show FILE lists the nodes"),
         }
+    })
+}
+
+pub(crate) fn pool<'t>(name: &str, topology: &'t Topology) -> Result<&'t Pool, Error> {
+    topology.pools.iter().find(|pool| pool.name.as_str() == name).ok_or_else(|| {
+        let names: Vec<&str> = topology.pools.iter().map(|pool| pool.name.as_str()).collect();
+        Error::said(Exit::Usage, format!("there is no pool called `{name}`"))
+            .and(format!("the pools are: {}", names.join(", ")))
     })
 }
 

@@ -2,7 +2,7 @@
 
 use crate::exit::Exit;
 use rancher_topology::Topology;
-use rancher_topology::topology::Job;
+use rancher_topology::topology::{Job, ServiceId};
 
 use super::Failure;
 use super::remote::{Host, quoted};
@@ -29,8 +29,8 @@ pub(super) struct Instance {
 }
 
 /// Returns the instances of a service, on one node or on all. There is at least one.
-pub(super) fn find(topology: &Topology, service: &str, node: Option<&str>) -> Result<Vec<Instance>, Failure> {
-    let id = crate::find::service(topology, service)?;
+pub(super) fn find(topology: &Topology, id: ServiceId, node: Option<&str>) -> Result<Vec<Instance>, Failure> {
+    let service = &topology[id].name;
     if topology[id].is_in_pods() {
         let failure = Failure::said(Exit::Usage, format!("{service} runs in pods of Kubernetes"));
         return Err(failure.and("use kubectl: `rancher-gen kubernetes kubeconfig` fetches its configuration"));

@@ -78,8 +78,9 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 /// Runs the command in a new container, and returns its exit code.
 fn run_one_off(args: &Args, topology: &Topology) -> Result<i32, Failure> {
     let service = &args.service;
-    let instances = find(topology, service, args.node.as_deref())?;
-    if topology[crate::find::service(topology, service)?].process().is_some() {
+    let id = crate::find::service(topology, service)?;
+    let instances = find(topology, id, args.node.as_deref())?;
+    if topology[id].process().is_some() {
         let failure = Failure::said(Exit::Usage, format!("{service} runs on the host, and has no container"));
         if instances[0].is_job {
             return Err(failure.and(format!("to start it: rancher-gen run FILE {service}")));

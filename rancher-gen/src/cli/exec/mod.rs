@@ -4,6 +4,8 @@ mod on_nodes;
 
 use std::io::{IsTerminal as _, Read, Write as _};
 use std::process::Stdio;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
 use crate::exit::Exit;
 use crate::remote::Connection;
@@ -64,7 +66,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 
 /// Returns the exit code.
 fn run_in_service(topology: &Topology, args: &Args) -> Result<i32, Failure> {
-    let instances = find(topology, &args.target, args.node.as_deref())?;
+    let instances = find(topology, crate::find::service(topology, &args.target)?, args.node.as_deref())?;
     let instance = &instances[0];
     if instance.is_job {
         return Err(Failure::said(
@@ -201,19 +203,15 @@ fn pass_on(mut stream: impl Read) -> Result<(), Failure> {
 ///
 /// A session would have a terminal, but AWS logs its command and loses its exit code. So the user gets `by_hand`.
 fn relay(manager: &SystemsManager, host: &Host, script: &str, by_hand: Option<&str>) -> Result<i32, Failure> {
-    let mut input = Vec::new();
-    if !std::io::stdin().is_terminal() {
-        std::io::stdin()
-            .read_to_end(&mut input)
-            .map_err(|error| Failure::io("the standard input", &error))?;
-    } else if let (Some(by_hand), Ok(login)) = (by_hand, manager.login(host)) {
-        super::tell(&format!(
-            "note: the command has no terminal, and gets no input. To use it interactively:\n  {login}\n  sudo {by_hand}\n"
-        ));
-    } else {
-        super::tell("note: the command has no terminal, and gets no input\n");
+    if std::io::stdin().is_terminal() {
+        let note = "note: the command has no terminal, and gets no input";
+        if let (Some(by_hand), Ok(login)) = (by_hand, manager.login(host)) {
+            super::tell(&format!("{note}. To use it interactively:\n  {login}\n  sudo {by_hand}\n"));
+        } else {
+            super::tell(&format!("{note}\n"));
+        }
     }
-    match manager.relay(host, script, &input) {
+    match manager.relay(host, script, &whole_input()?) {
         Ok(answer) => {
             let _ = std::io::stderr().write_all(&answer.stderr);
             pass_on(answer.stdout.as_slice()).map(|()| answer.code)
@@ -223,4 +221,22 @@ fn relay(manager: &SystemsManager, host: &Host, script: &str, by_hand: Option<&s
             Ok(255)
         }
     }
+}
+
+/// Reads the standard input to its end, unless it is a terminal.
+fn whole_input() -> Result<Vec<u8>, Failure> {
+    let mut input = Vec::new();
+    if std::io::stdin().is_terminal() {
+        return Ok(input);
+    }
+    let (_while_reading, end) = mpsc::channel::<()>();
+    std::thread::spawn(move || {
+        if end.recv_timeout(Duration::from_secs(2)) == Err(RecvTimeoutError::Timeout) {
+            super::tell(
+                "note: waiting for the end of the input. If the command needs none, add </dev/null\n",
+            );
+        }
+    });
+    std::io::stdin().read_to_end(&mut input).map_err(|error| Failure::io("the standard input", &error))?;
+    Ok(input)
 }

@@ -1,17 +1,13 @@
 //! Runs a command on a node, or on each node of a pool.
 
-use std::io::{IsTerminal as _, Read as _};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
-
 use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::diagnostic::nearest;
 use rancher_topology::topology::NodeId;
 
-use super::{Args, pass_through};
+use super::{Args, pass_through, whole_input};
 use crate::cli::instances::environment_check;
-use crate::cli::{Failure, print, tell, tell_failure};
+use crate::cli::{Failure, print, tell_failure};
 use crate::exit::Exit;
 use crate::remote::{Connection, Host, Script, quoted};
 
@@ -22,17 +18,11 @@ pub(super) enum Nodes<'t> {
 
 /// Returns the nodes that a word names, or `None` if it names a service.
 pub(super) fn named<'t>(topology: &'t Topology, word: &str) -> Result<Option<Nodes<'t>>, Failure> {
-    let pool = |name: &str| topology.pools.iter().find(|pool| pool.name.as_str() == name);
-    let pool_names = || topology.pools.iter().map(|pool| pool.name.as_str());
     if let Some(name) = word.strip_prefix("node:") {
         return Ok(Some(Nodes::One(crate::find::node(name, topology)?)));
     }
     if let Some(name) = word.strip_prefix("pool:") {
-        let failure = || {
-            Failure::said(Exit::Usage, format!("there is no pool called `{name}`"))
-                .and(format!("the pools are: {}", pool_names().join(", ")))
-        };
-        return Ok(Some(Nodes::Pool(&pool(name).ok_or_else(failure)?.nodes)));
+        return Ok(Some(Nodes::Pool(&crate::find::pool(name, topology)?.nodes)));
     }
     if topology.service_named(word).is_some() {
         return Ok(None);
@@ -40,14 +30,15 @@ pub(super) fn named<'t>(topology: &'t Topology, word: &str) -> Result<Option<Nod
     if let Some(node) = topology.node_named(word) {
         return Ok(Some(Nodes::One(node)));
     }
-    if let Some(pool) = pool(word) {
+    if let Ok(pool) = crate::find::pool(word, topology) {
         return Ok(Some(Nodes::Pool(&pool.nodes)));
     }
     let services = topology.services.iter().map(|service| service.name.as_str());
-    let names = services.chain(topology.nodes.iter().map(|node| node.name.as_str())).chain(pool_names());
-    let advice = match nearest(word, names) {
+    let nodes = topology.nodes.iter().map(|node| node.name.as_str());
+    let pools = topology.pools.iter().map(|pool| pool.name.as_str());
+    let advice = match nearest(word, services.chain(nodes).chain(pools)) {
         Some(near) => format!("did you mean `{near}`?"),
-        None => "rancher-gen show FILE lists them".to_owned(),
+        None => "to list them: rancher-gen show FILE".to_owned(),
     };
     Err(Failure::said(Exit::Usage, format!("there is no service, node or pool called `{word}`")).and(advice))
 }
@@ -79,6 +70,7 @@ pub(super) fn run(topology: &Topology, nodes: &Nodes<'_>, args: &Args) -> Result
 
 /// Stops at the first failure, because a command that breaks a node must not reach the rest of the pool.
 fn run_in_pool(connection: &dyn Connection, hosts: &[Host], command: &str) -> Result<i32, Failure> {
+    // If the first node used up the input, `tee` would empty its file on the others.
     let input = whole_input()?;
     let width = hosts.iter().map(|host| host.name.len()).max().unwrap_or(0);
     for (position, host) in hosts.iter().enumerate() {
@@ -102,20 +94,4 @@ fn run_in_pool(connection: &dyn Connection, hosts: &[Host], command: &str) -> Re
         return Ok(1);
     }
     Ok(0)
-}
-
-/// Reads the input for all nodes. If the first one used it up, `tee` would empty its file on the others.
-fn whole_input() -> Result<Vec<u8>, Failure> {
-    let mut input = Vec::new();
-    if std::io::stdin().is_terminal() {
-        return Ok(input);
-    }
-    let (_while_reading, end) = mpsc::channel::<()>();
-    std::thread::spawn(move || {
-        if end.recv_timeout(Duration::from_secs(2)) == Err(RecvTimeoutError::Timeout) {
-            tell("note: waiting for the end of the input. If the command needs none, add </dev/null\n");
-        }
-    });
-    std::io::stdin().read_to_end(&mut input).map_err(|error| Failure::io("the standard input", &error))?;
-    Ok(input)
 }

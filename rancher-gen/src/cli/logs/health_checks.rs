@@ -2,8 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use rancher_topology::Topology;
-use rancher_topology::topology::Probe;
+use rancher_topology::topology::{Probe, Service};
 
 /// The lines that are read in addition to the wanted ones. One proxy and the node log about as many checks in a day.
 const MOST_HIDDEN: u32 = 12_000;
@@ -15,9 +14,8 @@ pub(super) struct HealthChecks {
 }
 
 impl HealthChecks {
-    pub(super) fn of(topology: &Topology, service: &str, are_shown: bool) -> Self {
-        let service = topology.services.iter().find(|candidate| candidate.name.as_str() == service);
-        let path = match service.and_then(|service| service.health.as_ref()).map(|health| &health.probe) {
+    pub(super) fn of(service: &Service, are_shown: bool) -> Self {
+        let path = match service.health.as_ref().map(|health| &health.probe) {
             Some(Probe::Http { path, .. }) if !are_shown => path.as_str().split('?').next(),
             _ => None,
         };

@@ -12,6 +12,7 @@ use crate::template::built_in_file;
 use itertools::Itertools as _;
 use rancher_topology::Topology;
 use rancher_topology::scalar::Duration;
+use rancher_topology::topology::ServiceId;
 
 use self::health_checks::HealthChecks;
 use super::Failure;
@@ -109,9 +110,9 @@ impl Logins {
 pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let topology = args.input.topology()?;
     let mut services = Vec::new();
-    for service in chosen_services(&topology, args)? {
-        let instances = find(&topology, service, args.node.as_deref())?;
-        services.push((service, instances, HealthChecks::of(&topology, service, args.health_checks)));
+    for id in chosen_services(&topology, args)? {
+        let instances = find(&topology, id, args.node.as_deref())?;
+        services.push((&topology[id], instances, HealthChecks::of(&topology[id], args.health_checks)));
     }
     let logins: BTreeMap<&str, Logins> =
         topology.nodes.iter().map(|node| (node.name.as_str(), Logins::default())).collect();
@@ -119,7 +120,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     for (service, instances, checks) in &services {
         for instance in instances {
             let node = instance.host.name.as_str();
-            let is_plain = services.len() == 1 && instance.name == *service;
+            let is_plain = services.len() == 1 && instance.name == service.name.as_str();
             let name = if is_plain { node.to_owned() } else { format!("{node} {}", instance.name) };
             logs.push(Log { instance, checks, name, logins: &logins[node] });
         }
@@ -151,7 +152,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
 }
 
 /// Returns the named services, or else all. Among several, `--node` keeps only the services on that node.
-fn chosen_services<'t>(topology: &'t Topology, args: &Args) -> Result<Vec<&'t str>, Failure> {
+fn chosen_services(topology: &Topology, args: &Args) -> Result<Vec<ServiceId>, Failure> {
     let mut services = Vec::new();
     for name in args.services.iter().map(|name| service_name(topology, name)).unique() {
         let mut id = crate::find::service(topology, name);
@@ -159,22 +160,22 @@ fn chosen_services<'t>(topology: &'t Topology, args: &Args) -> Result<Vec<&'t st
             id = id
                 .map_err(|failure| failure.and(format!("for the logs of that node, write `--node {name}`")));
         }
-        services.push(&topology[id?]);
+        services.push(id?);
     }
     if args.services.is_empty() {
-        services.extend(topology.services.iter().filter(|service| !service.is_in_pods()));
+        services.extend(topology.service_ids().filter(|id| !topology[*id].is_in_pods()));
     }
     if let Some(name) = &args.node
         && args.services.len() != 1
     {
         let node = crate::find::node(name, topology)?;
-        services.retain(|service| service.placement.contains(&node));
+        services.retain(|id| topology[*id].placement.contains(&node));
     }
     if services.is_empty() {
         let place = args.node.as_deref().unwrap_or("the nodes");
         return Err(Failure::said(Exit::Usage, format!("there is no such log on {place}")));
     }
-    Ok(services.into_iter().map(|service| service.name.as_str()).collect())
+    Ok(services)
 }
 
 /// Returns the lines of a log with their label. With `--follow`, it prints them instead.
