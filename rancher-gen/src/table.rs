@@ -28,6 +28,16 @@ pub(crate) fn narrow_table<const N: usize>(heads: [&str; N], rows: &[[String; N]
     })
 }
 
+/// Uses the largest unit that leaves two digits.
+pub(crate) fn size_in_words(bytes: u64) -> String {
+    for (shift, unit) in [(30, "GiB"), (20, "MiB"), (10, "KiB")] {
+        if bytes >> shift >= 10 {
+            return format!("{} {unit}", bytes >> shift);
+        }
+    }
+    format!("{bytes} B")
+}
+
 /// `last_width` maps the start of the last column to its width, or to `None` to put its text below each row.
 fn layout<const N: usize>(
     heads: [&str; N],

@@ -52,7 +52,7 @@ fn a_host_process_has_limits() {
     };
     assert_ne!(definition(&new), definition(&new.edited("9000", "9001")));
     assert_says(&with_files(&new, "", "show one").out, "nofile=1024:9000");
-    assert_says(&findings(&app("29", "run: a, cap-add: NET_ADMIN")), "add a drop-in to `files`");
+    assert_says(&findings(&app("29", "run: a, cap-drop: NET_ADMIN")), "add a drop-in to `files`");
 }
 
 #[test]
@@ -74,5 +74,25 @@ fn only_writable_folders_get_an_owner() {
         ("run: a, volume-owner: 7", "does not work for a host process"),
     ] {
         assert_says(&findings(&app("29", keys)), message);
+    }
+}
+
+#[test]
+fn a_host_process_gets_only_capabilities_that_work_in_its_sandbox() {
+    for (keys, message) in [
+        ("unit: chrony, cap-add: SYS_TIME", "does not work for the unit of a package"),
+        ("run: a, cap-add: [NET_RAW, SYS_MODULE]", "does not work with `SYS_MODULE` in the sandbox"),
+        ("run: a, user: nobody, cap-add: SETUID", "can become root on its node"),
+        ("run: a, privileged: true, cap-add: SYS_PTRACE", "can become root on its node"),
+        ("run: a, cap-add: NET_ADMIN", "can change the node's firewall"),
+    ] {
+        assert_says(&findings(&app("29", keys)), message);
+    }
+    let text = app("29", "run: a, user: nobody, listen: 80, cap-add: sys_time");
+    let unit = lines(&text, "systemd/rancher-gen-run@app.service");
+    for expected in
+        ["AmbientCapabilities=CAP_NET_BIND_SERVICE CAP_SYS_TIME", "CapabilityBoundingSet=CAP_SYS_TIME"]
+    {
+        assert!(unit.iter().any(|line| line == expected), "{unit:?}");
     }
 }

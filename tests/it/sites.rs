@@ -333,3 +333,58 @@ fn on_aws_a_rule_is_translated_or_refused() {
         has(&found, &format!("`{}` does not work on AWS", key.split(':').next().unwrap()));
     }
 }
+
+#[test]
+fn a_denied_path_has_to_reach_its_site() {
+    for (keys, expected) in [
+        ("domain: admin.example.com, deny-paths: [/metrics/, /a/*]", ""),
+        ("domain: example.com/admin, deny-paths: /admin/debug", ""),
+        ("domain: example.com/admin, strip-path: true, deny-paths: /debug", ""),
+        ("domain: [admin.example.com, example.com/admin], deny-paths: /debug", ""),
+        ("domain: example.com/admin, deny-paths: /debug", "/debug would stay open"),
+        ("domain: admin.example.com, deny-paths: /", "plain paths below `/`"),
+        ("domain: admin.example.com, deny-paths: metrics", "plain paths below `/`"),
+        ("domain: admin.example.com, deny-paths: '/*.php'", "plain paths below `/`"),
+        ("domain: admin.example.com, deny-paths: /a/../b", "plain paths below `/`"),
+        ("deny-paths: /metrics", "`deny-paths` has no effect without `domain`"),
+    ] {
+        let found = findings(&with_admin(keys));
+        assert!(found.contains(expected) && found.is_empty() == expected.is_empty(), "{keys}: {found}");
+    }
+    for (denied, keys, expected) in [
+        ("/admin/a", "domain: example.com/admin", "example.com/admin/a would stay open"),
+        ("/a", "domain: example.com/a/admin", "example.com/a/admin would stay open"),
+        ("/admin/a", "domain: example.com/admin, deny-paths: /admin/a", ""),
+        ("/a", "domain: example.com/admin", ""),
+    ] {
+        let web = format!("domain: [example.org, example.com], deny-paths: {denied},");
+        let found = findings(&with_admin(keys).replacen("domain: example.com,", &web, 1));
+        assert!(found.contains(expected) && found.is_empty() == expected.is_empty(), "{keys}: {found}");
+    }
+    let same_application =
+        with_admin("domain: example.com/admin, deny-paths: /admin/a").edited("admin:1.0.0", "web:1.0.0");
+    has(&findings(&same_application), "write `deny-paths: [/admin/a]` for `web` too");
+}
+
+#[test]
+fn the_exporter_is_a_port_of_the_process() {
+    let file = |port: u16, target: &str| {
+        format!(
+            "{START}  watch: {{image: 'watch:1.0.0', traffic-to: '{target}'}}\nload-balancers: {{sites: {{metrics: {port}}}}}\n"
+        )
+    };
+    assert_eq!(findings(&file(8405, "haproxy:8405")), "");
+    for (client, verdict) in [("watch", "yes"), ("web", "no"), ("internet", "no")] {
+        let printed = Project::new(&file(8405, "haproxy:8405"))
+            .run(&format!("reach t.yaml {client} haproxy --port 8405"));
+        assert!(printed.starts_with(verdict), "{printed}");
+    }
+    for guess in ["sites:8405", "haproxy", "haproxy:443", "haproxy_2:8405"] {
+        has(&findings(&file(8405, guess)), "write `haproxy:8405`");
+    }
+    has(&findings(&file(443, "haproxy:443")), "two listeners on port 443");
+    has(&findings(&file(22, "haproxy:22")), "`sshd` already uses port 22");
+    let exporter =
+        file(9100, "haproxy:9100").edited("  watch:", "  node: {run: exporter, listen: 9100}\n  watch:");
+    has(&findings(&exporter), "`node` already uses port 9100");
+}

@@ -54,6 +54,7 @@ mod jobs;
 mod kubernetes;
 mod maintenance;
 mod mesh;
+mod on_call;
 mod one_node;
 mod one_output;
 mod operation;

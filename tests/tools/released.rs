@@ -187,7 +187,7 @@ fn files_of_0_1_6_keep_their_host_ports_and_the_definitions_of_their_containers(
 /// `install.sh` restarts or reloads a host process if these digests change.
 ///
 /// A database with `placement` reloads for its monitor, and its setup job runs again. `database::released` shows that on machines.
-/// A proxy with `acme.sh` reloads for that script, so its other files are compared instead.
+/// A proxy reloads for `acme.sh` and for its log, so its other files and lines are compared instead.
 #[test]
 fn files_of_0_1_6_keep_the_settings_of_their_host_processes() {
     let mut compared = 0;
@@ -204,7 +204,9 @@ fn files_of_0_1_6_keep_the_settings_of_their_host_processes() {
             let search = r"{
                 grep -rE --include=settings '^(definition|contents)' nodes |
                     grep -v -e /db/settings:contents -e /db-setup/ -e /haproxy/settings:contents
-                find nodes -path '*/processes/haproxy/files/*' -type f ! -name acme.sh -exec sha256sum {} +
+                find nodes -path '*/processes/haproxy/files/*' -type f ! -name acme.sh ! -name haproxy.cfg -exec sha256sum {} +
+                grep -rnv --include=haproxy.cfg -e '^ *#' -e log-format -e ' slow' -e 'txn[.]start' -e 'txn[.]path) path$' nodes |
+                    awk -F: '{ $2 = ++lines[$1]; print }'
             } | sort";
             tools::run(program("sh").args(["-c", search]).current_dir(folder.path().join(tree)))
         });

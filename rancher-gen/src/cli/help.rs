@@ -11,7 +11,10 @@ const GROUPS: [(&str, &str); 6] = [
     ("describe a cluster", "init import serve validate show tighten"),
     ("ask about it", "flows reach matrix simulate diff plan"),
     ("bring it to machines", "render trial deploy history rollback replay"),
-    ("operate it", "status logs exec run restart reboot promote restore test-alert kubernetes uninstall"),
+    (
+        "operate it",
+        "status logs exec forward run restart reboot promote restore test-alert kubernetes uninstall",
+    ),
     ("check real hosts", "audit probe rules"),
     ("look things up", "explain products schema completions help"),
 ];

@@ -1,8 +1,8 @@
-//! The running copies of a service, for `logs` and `exec`.
+//! The running copies of a service, for the commands that reach them.
 
 use crate::exit::Exit;
 use rancher_topology::Topology;
-use rancher_topology::topology::{Job, ServiceId};
+use rancher_topology::topology::{InstanceId, Job, ServiceId};
 
 use super::Failure;
 use super::remote::{Host, quoted};
@@ -20,6 +20,7 @@ pub(super) fn environment_check(host: &Host) -> String {
 }
 
 pub(super) struct Instance {
+    pub(super) id: InstanceId,
     pub(super) host: Host,
     /// The name of the container or the process.
     pub(super) name: String,
@@ -45,6 +46,7 @@ pub(super) fn find(topology: &Topology, id: ServiceId, node: Option<&str>) -> Re
         nodes.flat_map(|node| topology.instances_on(node)).filter(|one| topology[**one].service == id);
     let all: Vec<Instance> = instances
         .map(|one| Instance {
+            id: *one,
             host: Host::of(topology, spare.unwrap_or(topology[*one].node)),
             name: topology.container_name(*one).to_string(),
             unit: (topology[id].process().map(|process| process.unit.clone()))
@@ -59,4 +61,13 @@ pub(super) fn find(topology: &Topology, id: ServiceId, node: Option<&str>) -> Re
         ));
     }
     Ok(all)
+}
+
+/// Returns the name of the process behind a load balancer, and any other name as it is.
+pub(super) fn service_name<'t>(topology: &'t Topology, name: &'t str) -> &'t str {
+    let is_service = topology.services.iter().any(|service| service.name.as_str() == name);
+    match topology.haproxies().find(|(id, _)| topology[*id].name.as_str() == name) {
+        Some((_, haproxy)) if !is_service => topology[haproxy.services[0]].name.as_str(),
+        _ => name,
+    }
 }

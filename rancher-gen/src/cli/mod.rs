@@ -13,6 +13,7 @@ mod exec;
 mod explain;
 mod fix;
 mod flows;
+mod forward;
 mod git;
 mod help;
 mod history;
@@ -97,6 +98,8 @@ enum Command {
     Logs(logs::Args),
     /// Run a command in a container of a service, or on nodes
     Exec(exec::Args),
+    /// Open a port on this machine that leads to a private service or a database
+    Forward(forward::Args),
     /// Run a job now, or a command in a new container of a service
     Run(run::Args),
     #[command(flatten)]
@@ -175,6 +178,7 @@ pub(crate) fn run() -> Exit {
         Command::TestAlert(args) => test_alert::run(&args),
         Command::Logs(args) => logs::run(&args),
         Command::Exec(args) => exec::run(&args),
+        Command::Forward(args) => forward::run(&args),
         Command::Run(args) => run::run(&args),
         Command::Maintenance(command) => deploy::maintenance::run(command),
         Command::Kubernetes(args) => kubernetes::run(args),

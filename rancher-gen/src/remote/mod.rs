@@ -9,7 +9,7 @@ pub(crate) mod protocol;
 mod ssh;
 
 use std::hash::{BuildHasher as _, RandomState};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -229,6 +229,11 @@ pub(crate) trait Connection: Sync {
     /// Starts a script, and returns the local process that carries its streams. Without a terminal, the caller reads the
     /// standard output.
     fn attach(&self, host: &Host, script: &str, input: Stdio, has_terminal: bool) -> Result<Child, String>;
+
+    /// Starts a local process whose streams are a TCP connection from a node to a server. Its errors go to the standard error.
+    fn tunnel(&self, _: &Host, _server: SocketAddr) -> Result<Child, String> {
+        Err("only ssh forwards connections".to_owned())
+    }
 
     /// The seconds after which the lock of a deployment expires, unless a call renews it.
     fn lease(&self) -> u64 {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -105,8 +106,8 @@ impl Ssh {
         Some(socket)
     }
 
-    /// Returns `ssh` with all arguments but the remote command.
-    fn command(&self, host: &Host, reconnects: bool, has_terminal: bool) -> Command {
+    /// Returns `ssh` with all arguments but the remote command. `mode` has the options that say what its streams are.
+    fn command(&self, host: &Host, reconnects: bool, mode: &[&str]) -> Command {
         let mut ssh = self.program(host.user);
         match (!reconnects).then(|| self.socket(&host.address.to_string())).flatten() {
             Some(socket) => ssh.args(SHARED).arg(socket),
@@ -116,12 +117,12 @@ impl Ssh {
             // Only the bastion's own firewall needs a new connection to the bastion.
             ssh.arg("-o").arg(self.proxy(jump, reconnects && host.is_bastion));
         }
-        ssh.arg(if has_terminal { "-t" } else { "-T" }).arg(&host.destination);
+        ssh.args(mode).arg(&host.destination);
         ssh
     }
 
     fn start(&self, host: &Host, script: &str, reconnects: bool, input: Stdio) -> Result<Child, String> {
-        let mut ssh = self.command(host, reconnects, false);
+        let mut ssh = self.command(host, reconnects, &["-T"]);
         ssh.arg(login::command(script, &[1, 2]));
         launch(ssh.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped()))
     }
@@ -159,7 +160,7 @@ impl Connection for Ssh {
     }
 
     fn attach(&self, host: &Host, script: &str, input: Stdio, has_terminal: bool) -> Result<Child, String> {
-        let mut ssh = self.command(host, true, has_terminal);
+        let mut ssh = self.command(host, true, &[if has_terminal { "-t" } else { "-T" }]);
         if has_terminal {
             return launch(ssh.arg(login::command(script, &[])).stdin(input));
         }
@@ -167,6 +168,14 @@ impl Connection for Ssh {
         let Some(Err(printed)) = child.stdout.as_mut().map(login::skip_greeting) else { return Ok(child) };
         let _ = child.wait();
         Err(not_started(&printed, ""))
+    }
+
+    fn tunnel(&self, host: &Host, server: SocketAddr) -> Result<Child, String> {
+        launch(
+            self.command(host, false, &["-W", &server.to_string()])
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped()),
+        )
     }
 }
 

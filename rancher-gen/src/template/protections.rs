@@ -20,7 +20,7 @@ const PROTECTIONS: &[Protection] = &[
     Protection {
         templates: HAPROXY,
         text: "http-request deny",
-        loss: "a site with `clients` is open to all",
+        loss: "a site with `clients` or `deny-paths` is open to all",
     },
     Protection {
         templates: HAPROXY,

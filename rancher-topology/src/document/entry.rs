@@ -76,6 +76,15 @@ pub struct LoadBalancer {
     /// For the kind `haproxy`: the HTTP requests that it logs. Default: `failed`.
     #[serde(default)]
     pub access_log: Option<Spanned<super::AccessLog>>,
+    /// For the kind `haproxy`: the port of its Prometheus exporter on each node, `metrics: 8405`. It is open only to the
+    /// clients with `traffic-to: "haproxy:8405"`.
+    #[serde(
+        default,
+        deserialize_with = "super::spanned::optional_port",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schemars(with = "Option<crate::scalar::PortNumber>")]
+    pub metrics: Option<Spanned<u16>>,
     /// The time until an idle connection is closed, which also limits the wait for a response. Default: `60s`, or `350s`
     /// for the kind `network`.
     #[serde(default)]
@@ -270,6 +279,10 @@ pub struct ListenerRule {
     /// The users that may send these requests, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
+    /// Paths that no visitor may request, each with everything below it: `deny-paths: /metrics`. The proxy answers 403, also
+    /// for other spellings such as `//Metrics` and `/%6detrics`. Not on AWS.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    pub deny_paths: OneOrMany<Spanned<Text>>,
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
     pub maintenance: Option<Spanned<super::Maintenance>>,

@@ -168,6 +168,10 @@ pub struct Service {
     /// The users that may see the site, with their passwords: `basic-auth: {team: {secret: STAGING_PASSWORD}}`. Not on AWS.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub basic_auth: IndexMap<Spanned<Key>, super::SitePassword>,
+    /// Paths that no visitor may request, each with everything below it: `deny-paths: /metrics`. The proxy answers 403, also
+    /// for other spellings such as `//Metrics` and `/%6detrics`. Not on AWS.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    pub deny_paths: OneOrMany<Spanned<Text>>,
     /// Answers each request with the status 503 and a page: `maintenance: true`, or a file of your own, `pages/soon.html`.
     #[serde(default)]
     pub maintenance: Option<Spanned<super::Maintenance>>,
@@ -318,7 +322,7 @@ pub struct Service {
     #[serde(default)]
     #[schemars(schema_with = "super::schema::secrets")]
     pub secrets: Vec<Spanned<SecretFile>>,
-    /// Linux capabilities to add: `cap-add: [NET_ADMIN]`.
+    /// Linux capabilities for the containers, or for a host process with `run`: `cap-add: [NET_ADMIN]`.
     #[serde(default)]
     pub cap_add: OneOrMany<Spanned<String>>,
     /// Linux capabilities to drop: `cap-drop: [ALL]`.

@@ -45,6 +45,7 @@ impl Resolver<'_> {
                 is_direct,
                 trusted_proxies,
                 fronts: spec.behind.iter().map(|name| name.value.clone()).collect(),
+                metrics: spec.metrics.as_deref().copied(),
             };
             self.shared_nodes(topology, &own, place, address);
             self.haproxy_listeners(topology, id, &own);
@@ -66,6 +67,7 @@ impl Resolver<'_> {
             }
             balancer.haproxy = Some(own);
         }
+        self.exporters(topology);
     }
 
     /// Checks the keys that depend on the kind. Returns the nodes of a load balancer that has some.
@@ -85,6 +87,7 @@ impl Resolver<'_> {
                 is_of_cluster
                     .then_some("the nodes of Kubernetes join at a free address in the subnet of its nodes"),
             ),
+            ("metrics", first(&spec.metrics), None),
             ("behind", first(&spec.behind), None),
             ("trusted-proxies", first(&spec.trusted_proxies), None),
         ];

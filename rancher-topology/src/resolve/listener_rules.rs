@@ -85,6 +85,12 @@ fn refuse_keys_of_haproxy(rule: &ListenerRule, diagnostics: &mut Vec<Diagnostic>
             "limit the site with `clients`, or check the password in the application",
         ),
         (
+            "`deny-paths`",
+            rule.deny_paths.first().map(|path| path.span),
+            "does not match the other spellings of a path",
+            "let the application refuse the path, or serve it on another port",
+        ),
+        (
             "a file in `maintenance`",
             own_page.map(|written| written.span),
             "can send only 1,024 characters of its own",

@@ -20,6 +20,7 @@ mod database_clusters;
 mod database_users;
 mod databases;
 pub(crate) mod default_backups;
+mod denied_paths;
 mod deploy;
 mod disposable;
 mod domains;
@@ -30,6 +31,7 @@ mod external;
 mod files;
 mod fronts;
 mod haproxy;
+mod haproxy_metrics;
 mod haproxy_processes;
 mod health;
 mod hosts;
@@ -255,6 +257,7 @@ impl<'d> Resolver<'d> {
 
         // `haproxies` needs the finished listeners, and adds the last services. `acme` and `kubernetes` read its proxies.
         self.rule_settings(&mut topology);
+        self.check_denied_paths(&topology);
         self.haproxies(&mut topology);
         self.check_container_clients(&topology);
         topology.parts.acme = self.acme(&topology);

@@ -91,13 +91,15 @@ impl Resolver<'_> {
                 "add `maintenance: true`, or `maintenance: false` to keep the list for later",
             );
         }
+        let stripped_prefix = self.stripped_prefix(spec);
         RuleSettings {
             maintenance_clients: spec
                 .maintenance_clients
                 .iter()
                 .filter_map(|name| self.rule_client("maintenance-clients", name, externals, services))
                 .collect(),
-            stripped_prefix: self.stripped_prefix(spec),
+            denied_paths: super::denied_paths::of_rule(spec, stripped_prefix.as_deref()),
+            stripped_prefix,
             clients: spec
                 .clients
                 .iter()

@@ -182,6 +182,9 @@ impl Resolver<'_> {
         if let Some((target, _)) = target {
             return Some(target.clone());
         }
+        if let Some(exporter) = self.future_exporter(&name) {
+            return Some(exporter);
+        }
         if name.eq_ignore_ascii_case("ssh") && !document.nodes.is_empty() && !self.has_lost("services") {
             self.refuse_ssh(span);
             return None;

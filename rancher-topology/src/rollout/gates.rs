@@ -36,7 +36,7 @@ pub struct GateRule {
     pub paths: Vec<String>,
     /// True if it takes only the requests that a trusted proxy has received over HTTPS.
     pub was_secure: bool,
-    /// Only its clients, its users and its maintenance count.
+    /// Only its clients, its users, its denied paths and its maintenance count.
     pub settings: RuleSettings,
     /// True if no version has this rule. It closes a name whose service the other version has under another one.
     pub closes_former_name: bool,
@@ -220,5 +220,6 @@ pub(super) fn is_stricter(settings: &RuleSettings, running: &RuleSettings) -> bo
         && (running.users.is_empty() || running.users.iter().any(|user| !settings.users.contains(user)));
     let exempt = |settings: &RuleSettings| Endpoints::networks(settings.maintenance_ranges());
     let is_closed_already = running.is_in_maintenance && exempt(running).is_subset(&exempt(settings));
-    settings.is_in_maintenance && !is_closed_already || loses_addresses || loses_users
+    let loses_paths = settings.paths_denied_beyond(running).next().is_some();
+    settings.is_in_maintenance && !is_closed_already || loses_addresses || loses_users || loses_paths
 }

@@ -56,6 +56,6 @@ pub use replacements::replacements;
 pub use rounds::has_rounds;
 pub use settings::Setting;
 pub use shared_data::{DividedData, divided_data};
-pub use sites::{opened_sites, removed_sites};
+pub use sites::{opened_paths, opened_sites, removed_sites};
 pub use spare_nodes::with_jobs_on_spare_nodes;
 pub use unchecked::Unchecked;

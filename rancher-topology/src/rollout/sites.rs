@@ -40,6 +40,21 @@ pub fn opened_sites(old: &Topology, new: &Topology) -> Vec<(String, Vec<String>)
     opened.into_iter().collect()
 }
 
+/// Returns the paths that the old topology denies, and the new one forwards: `example.com/metrics`.
+#[must_use]
+pub fn opened_paths(old: &Topology, new: &Topology) -> BTreeSet<String> {
+    let mut opened = BTreeSet::new();
+    for site in addresses(old) {
+        for path in site.rule.settings.denied_paths.iter().filter(|path| site.rule.takes(site.host, path)) {
+            let address = RuleAddress { path, ..site };
+            if address.route_in(new).is_some_and(|(after, _)| !after.denies(path)) {
+                opened.insert(address.name());
+            }
+        }
+    }
+    opened
+}
+
 /// Returns the host names and paths that the old topology serves, and the new one neither serves nor redirects.
 #[must_use]
 pub fn removed_sites(old: &Topology, new: &Topology) -> BTreeSet<String> {

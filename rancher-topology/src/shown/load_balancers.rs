@@ -24,6 +24,7 @@ pub(super) fn load_balancer(topology: &Topology, balancer: &LoadBalancer) -> Sho
         own.maybe("address", haproxy.virtual_address().as_ref().map(text));
         own.list("behind", haproxy.fronts.iter().map(text));
         own.list("trusted-proxies", haproxy.trusted_proxies.iter().map(text));
+        own.maybe("metrics", haproxy.metrics.as_ref().map(text));
     }
     if balancer.listeners.iter().any(|listener| listener.logs_all) {
         own.add("access-log", text(&"all"));
@@ -116,6 +117,7 @@ fn rule_settings(fields: &mut Fields, settings: &RuleSettings, group: &TargetGro
         (user.clone(), password.done())
     });
     fields.named("basic-auth", passwords);
+    fields.list("deny-paths", settings.denied_paths.iter().map(text));
     if settings.is_in_maintenance {
         let page = settings.maintenance_page.as_ref();
         fields.add("maintenance", page.map_or(Shown::Truth(true), |page| text(&page.source)));

@@ -29,6 +29,8 @@ pub struct Haproxy {
     pub trusted_proxies: Vec<ipnet::IpNet>,
     /// The endpoints and services in `behind`. `trusted_proxies` has their addresses.
     pub fronts: Vec<Name>,
+    /// The port of the Prometheus exporter, on the addresses of the nodes.
+    pub metrics: Option<u16>,
 }
 
 impl Haproxy {

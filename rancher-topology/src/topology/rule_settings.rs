@@ -20,6 +20,8 @@ pub struct RuleSettings {
     pub clients: Vec<RuleClient>,
     /// The users of HTTP's basic authentication, each with the name of its secret. Empty if no password is needed.
     pub users: Vec<(String, Name)>,
+    /// The paths whose requests get the status 403, each with everything below it. They are sorted, and have no wildcard.
+    pub denied_paths: Vec<String>,
     /// True if requests get the status 503 and are not forwarded.
     pub is_in_maintenance: bool,
     /// The user's own page for that status.
@@ -126,6 +128,15 @@ impl RuleSettings {
         }
     }
 
+    pub(crate) fn denies(&self, path: &str) -> bool {
+        self.denied_paths.iter().any(|parent| std::path::Path::new(path).starts_with(parent))
+    }
+
+    /// Returns the paths that these settings deny, and `other` does not.
+    pub(crate) fn paths_denied_beyond(&self, other: &Self) -> impl Iterator<Item = &String> {
+        self.denied_paths.iter().filter(|path| !other.denies(path))
+    }
+
     /// Returns true if the rule has `clients` or asks for a password.
     #[must_use]
     pub fn is_private(&self) -> bool {
@@ -161,6 +172,9 @@ impl RuleSettings {
         }
         if !self.users.is_empty() {
             phrases.push("behind a password".to_owned());
+        }
+        if !self.denied_paths.is_empty() {
+            phrases.push(format!("closed at {}", self.denied_paths.join(" and ")));
         }
         if self.is_in_maintenance {
             phrases.push(self.maintenance_phrase());

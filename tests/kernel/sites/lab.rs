@@ -31,6 +31,8 @@ pub(super) struct Application {
     pub(super) connections: AtomicUsize,
     pub(super) open_connections: AtomicUsize,
     pub(super) checks: AtomicUsize,
+    /// The requests other than checks.
+    pub(super) requests: AtomicUsize,
     /// If set, the replica on `b` answers every request with 500.
     pub(super) is_b_broken: AtomicBool,
 }
@@ -131,7 +133,9 @@ fn converse(mut stream: TcpStream, name: &str, application: &Application) {
         if head.is_empty() {
             break;
         }
-        if head.starts_with("GET /up ") {
+        let is_check = head.starts_with("GET /up ");
+        application.requests.fetch_add(usize::from(!is_check), Ordering::Relaxed);
+        if is_check {
             application.checks.fetch_add(1, Ordering::Relaxed);
         } else if !is_counted {
             is_counted = true;

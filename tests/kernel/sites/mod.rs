@@ -1,5 +1,6 @@
 //! The real HAProxy applies the rules of sites, and is patient with a busy application. curl judges.
 
+mod denied_paths;
 mod fronts;
 mod lab;
 mod protocols;
@@ -174,14 +175,18 @@ fn check_rules(path: &OsString) {
 }
 
 fn check_log(lab: &Lab) {
-    for request in ["fine?token=hidden", "status/404?token=hidden", "status/504", "api/last?token=hidden"] {
+    let token = "status/404/reset/Ab3dE6hiddenhiddenhidden/a-long-title-without-any-digit";
+    for request in
+        [token, "fine?token=hidden", "status/404?token=hidden", "status/504", "api/last?token=hidden"]
+    {
         lab.get(&format!("https://example.com/{request}"));
     }
     eventually("the last request in the log", || lab.log().contains("example.com/api/last 200"));
     let log = lab.log();
     let line =
         |part: &str| log.lines().find(|line| line.contains(part)).unwrap_or_else(|| panic!("{part}: {log}"));
-    has(line("/status/404"), "10.0.0.8 GET example.com/status/404 404 ");
+    has(line("/reset/"), "/status/404/reset/Ab3dE6.../a-long-title-without-any-digit 404 ");
+    has(line("/status/404 "), "10.0.0.8 GET example.com/status/404 404 ");
     has(line("admin.example.com/"), " 403 ");
     has(line("staging.example.com/"), " 401 ");
     has(line("gone.example.com/"), " 503 ");
@@ -189,6 +194,25 @@ fn check_log(lab: &Lab) {
     has(line("/silent"), "no response for 3s: see idle-timeout of sites");
     assert!(!line("/status/504").contains("idle-timeout"), "{log}");
     assert!(!log.contains("hidden") && !log.contains("/fine"), "{log}");
+}
+
+#[test]
+fn a_slow_request_is_logged_with_its_time() {
+    for path in [oldest(), newest()] {
+        let lab = Lab::start(&REPLICAS.edited("interval: 1s", "interval: 1h"), &path);
+        has(&lab.get("https://example.com/quick"), "HTTP/2 200");
+        scope(|scope| {
+            let _table = lab.application.table.write().unwrap();
+            scope.spawn(|| has(&lab.get("https://example.com/report?token=hidden"), "HTTP/2 200"));
+            eventually("the request waits", || lab.application.requests.load(Ordering::Relaxed) == 2);
+            sleep(Duration::from_millis(5_100));
+        });
+        eventually("the request in the log", || lab.log().contains("GET example.com/report 200 "));
+        let log = lab.log();
+        let waited = log.split_once(" slow: the response began after ").unwrap_or_else(|| panic!("{log}")).1;
+        assert!(waited.split_once(" ms").unwrap().0.parse::<u32>().unwrap() >= 5_000, "{log}");
+        assert!(!log.contains("hidden") && !log.contains("/quick"), "{log}");
+    }
 }
 
 /// Returns the nodes that answer some requests. A failed request counts as an empty name.

@@ -21,8 +21,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::on_call::Forward;
 use crate::support::cli::assert_says;
 use crate::support::cluster::{Cluster, People, System};
+use crate::support::tools::run;
 use crate::support::wait::eventually;
 
 /// With this prefix, all public addresses are on one link.
@@ -65,10 +67,26 @@ fn the_replica_takes_over_with_the_confirmed_write() {
         assert_eq!(cluster.run(replica, &format!("PGSSLMODE={mode} {uses_tls}")), expected);
     }
 
+    let forward = Forward::start(&cluster, &format!("db --node {replica}"));
+    let server_behind_forward = |cluster: &Cluster| {
+        let url = format!("postgresql://shop:open-sesame@{}/shop", forward.address);
+        run(cluster.operator.command("psql").args([
+            &url,
+            "-qAtc",
+            "select inet_server_addr(), pg_is_in_recovery()",
+        ]))
+    };
+    let first_leader = server_behind_forward(&cluster);
+
     cluster.off(leader);
     let insert = sql("insert into orders values (2)");
     eventually("a write", || cluster.machines[replica].command(&insert).output().unwrap().status.success());
     assert_eq!(cluster.run(replica, &sql("select distinct id from orders order by 1")), "1\n2");
+    let second_leader = server_behind_forward(&cluster);
+    assert!(
+        first_leader != second_leader
+            && [first_leader, second_leader].iter().all(|row| row.trim().ends_with("|f"))
+    );
     let of_watcher = cluster.run(replica, "bash /etc/rancher-gen/alerts/install.sh --problems");
     for problems in [cluster.ends_with(1, "status"), of_watcher] {
         assert_says(&problems, &format!("db has failed over to {replica}"));

@@ -35,6 +35,10 @@ pub(super) fn responses(routes: &[DomainRoute]) -> Vec<String> {
         if !route.settings.users.is_empty() {
             sentences.insert(format!("{address} asks for a password"));
         }
+        if !route.settings.denied_paths.is_empty() {
+            sentences
+                .insert(format!("{address} answers 403 for {}", route.settings.denied_paths.join(" and ")));
+        }
         if route.settings.is_in_maintenance {
             sentences.insert(format!(
                 "{address} is {}, so the load balancer answers 503",

@@ -13,9 +13,10 @@ use super::remote::quoted;
 use super::{Format, environment};
 
 /// The commands of one word that take `--trial`.
-const COMMANDS: [&str; 13] = [
+const COMMANDS: [&str; 14] = [
     "deploy",
     "exec",
+    "forward",
     "history",
     "logs",
     "promote",

@@ -18,7 +18,7 @@ use self::health_checks::HealthChecks;
 use super::Failure;
 use super::connection::ConnectionArgs;
 use super::input::Input;
-use super::instances::{Instance, NEEDS_DOCKER, environment_check, find};
+use super::instances::{Instance, NEEDS_DOCKER, environment_check, find, service_name};
 use super::remote::{Connection, MOST_AT_ONCE, Script, locked, on_all, quoted};
 
 #[derive(Debug, clap::Args)]
@@ -194,15 +194,6 @@ fn fetch(connection: &dyn Connection, log: &Log<'_>, args: &Args, label: &str) -
         follow(connection, log, &command(log.instance, &format!("{range} -f")), label)?;
     }
     Ok(String::new())
-}
-
-/// Returns the name of the process behind a load balancer, and any other name as it is.
-fn service_name<'t>(topology: &'t Topology, name: &'t str) -> &'t str {
-    let is_service = topology.services.iter().any(|service| service.name.as_str() == name);
-    match topology.haproxies().find(|(id, _)| topology[*id].name.as_str() == name) {
-        Some((_, haproxy)) if !is_service => topology[haproxy.services[0]].name.as_str(),
-        _ => name,
-    }
 }
 
 /// Returns the script that prints a log. It takes the options of `journalctl`, and translates them for Docker.

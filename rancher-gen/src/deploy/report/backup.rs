@@ -39,16 +39,6 @@ pub(in crate::deploy) fn time_in_words(snapshot: &Snapshot) -> String {
     humantime::format_rfc3339_seconds(time).to_string().replace('T', " ").replace('Z', " UTC")
 }
 
-/// Uses the largest unit that leaves two digits.
-pub(in crate::deploy) fn size_in_words(bytes: u64) -> String {
-    for (shift, unit) in [(30, "GiB"), (20, "MiB"), (10, "KiB")] {
-        if bytes >> shift >= 10 {
-            return format!("{} {unit}", bytes >> shift);
-        }
-    }
-    format!("{bytes} B")
-}
-
 /// Shortens the time and the digests to fit 80 columns. Long names widen the table, because `CHOSEN` has to stay in its row.
 pub(super) fn table(backups: &[Backup]) -> String {
     let start = |text: &str, length| text.chars().take(length).collect::<String>();
@@ -65,7 +55,7 @@ pub(super) fn table(backups: &[Backup]) -> String {
             (false, true) => "own",
             (false, false) => "other",
         };
-        let (time, size) = (start(&backup.time, 16), size_in_words(backup.bytes));
+        let (time, size) = (start(&backup.time, 16), crate::table::size_in_words(backup.bytes));
         rows.push([
             backup.service.clone(),
             backup.id.clone(),

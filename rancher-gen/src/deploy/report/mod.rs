@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 pub use backup::Backup;
-pub(super) use backup::{size_in_words, time_in_words};
+pub(super) use backup::time_in_words;
 pub use certificate::Certificate;
 pub(super) use event::Listener;
 pub use event::{Activity, Event};

@@ -49,6 +49,8 @@ fn each_proxy_applies_the_stricter_rules_while_the_services_change() {
         ("", FOR_OFFICE, "closes wiki.example.com: in maintenance except for office"),
         (FOR_OFFICE, "maintenance: true", "closes wiki.example.com: in maintenance"),
         ("maintenance: true", FOR_OFFICE, "keeps wiki.example.com in maintenance"),
+        ("", "deny-paths: /metrics", "closes wiki.example.com: closed at /metrics"),
+        ("deny-paths: /debug", "deny-paths: /debug/heap", "keeps wiki.example.com closed at /debug"),
         (FOR_OFFICE, FOR_OFFICE, ""),
         (PASSWORD, PASSWORD, ""),
         ("", "domain: team.example.com", ""),
@@ -63,6 +65,14 @@ fn each_proxy_applies_the_stricter_rules_while_the_services_change() {
             assert_eq!(actions(&plan), ["close-sites", "run-job", "install", "open-sites"], "{plan}");
         }
     }
+}
+
+#[test]
+fn a_plan_names_each_path_that_opens() {
+    let (old, new) = (wiki(1, "deny-paths: [/metrics, /debug/heap]"), wiki(1, "deny-paths: /debug"));
+    let mut warnings = plan(&old, &new, &options()).warnings;
+    warnings.retain(|warning| warning.contains("deny-paths"));
+    assert_eq!(warnings, ["wiki.example.com/metrics opens: it is no longer in `deny-paths`"]);
 }
 
 #[test]

@@ -6,6 +6,7 @@ use rancher_topology::Topology;
 use rancher_topology::rollout::{Gate, GateRule};
 use rancher_topology::topology::RuleSettings;
 
+use super::denied_paths;
 use super::routes::method_and_text;
 use crate::quote::{self, Unquotable};
 use crate::tree::digest;
@@ -88,6 +89,8 @@ impl GateLines {
         if !settings.clients.is_empty() {
             self.first.push(format!("http-request deny if {rule} !{prefix}_client_{number}"));
         }
+        self.first
+            .extend(denied_paths::lines(&settings.denied_paths).iter().map(|line| format!("{line} {rule}")));
         if let Some(path) = settings.passwords_path() {
             let is_known = format!("{prefix}_password_{number}");
             self.first.extend([

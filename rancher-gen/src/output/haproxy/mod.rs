@@ -4,6 +4,7 @@
 
 pub(super) mod acme;
 mod backends;
+mod denied_paths;
 pub(crate) mod gates;
 mod listeners;
 mod readiness;
@@ -34,6 +35,7 @@ struct Node {
     /// The bytes that a response needs for the headers of its rule.
     header_room: usize,
     has_tls: bool,
+    metrics_ports: BTreeSet<u16>,
     kubernetes: Option<Server>,
 }
 
@@ -148,6 +150,9 @@ fn view(cx: &Context<'_>, node: NodeId) -> Result<Node, RenderError> {
         has_tls: (topology.haproxies().flat_map(|(id, _)| &topology[id].listeners))
             .any(|listener| listener.listen.protocol.needs_certificate()),
         header_room: header_room(topology, node),
+        metrics_ports: (topology.haproxies().filter(|(_, haproxy)| haproxy.nodes.contains(&node)))
+            .filter_map(|(_, haproxy)| haproxy.metrics)
+            .collect(),
         routers,
         interface_script: Haproxy::KEEPALIVED_INTERFACE_SCRIPT,
         proxies,

@@ -6,9 +6,10 @@ use rancher_topology::topology::{Listener, ListenerRule, LoadBalancer, RuleSetti
 use serde::Serialize;
 
 use super::backends::{backend_id, has_fallback};
+use super::denied_paths;
 use super::listeners::is_https;
-use crate::quote::Unquotable;
-use crate::template::Raw;
+use crate::quote::{Format, Unquotable};
+use crate::template::{Piece, Raw};
 
 /// A rule. It has no patterns if it takes all requests.
 #[derive(Serialize)]
@@ -23,6 +24,8 @@ pub(super) struct Route {
     was_secure: bool,
     /// The ranges of the only clients. Empty for every client.
     clients: Vec<Raw>,
+    /// The lines for `deny-paths`, without the condition of the rule.
+    denials: Vec<Raw>,
     /// The path of the file with the users and their passwords.
     passwords: Option<String>,
     maintenance: Option<Body>,
@@ -88,6 +91,9 @@ impl Route {
             paths: rule.paths.iter().map(|path| pattern(path)).collect(),
             was_secure,
             clients: settings.client_ranges().into_iter().map(Raw::number).collect(),
+            denials: (denied_paths::lines(&settings.denied_paths).iter())
+                .map(|line| Raw::quoted(Format::Haproxy, &[Piece::Checked(line)]))
+                .collect::<Result<_, _>>()?,
             passwords: settings.passwords_path(),
             maintenance: maintenance_page(settings),
             exempt: settings.maintenance_ranges().into_iter().map(Raw::number).collect(),
@@ -111,6 +117,7 @@ impl Route {
             paths: Vec::new(),
             was_secure: true,
             clients: Vec::new(),
+            denials: Vec::new(),
             passwords: None,
             maintenance: None,
             exempt: Vec::new(),

@@ -66,6 +66,11 @@ fn claims(topology: &Topology, instance: InstanceId) -> Vec<PortClaim> {
             if haproxy.is_direct || haproxy.services[0] != id {
                 continue;
             }
+            if let Some(ports) =
+                service.listen.iter().find(|ports| Some(ports.range.first()) == haproxy.metrics)
+            {
+                claims.push(PortClaim { ports: *ports, binding: bound_to(None) });
+            }
             for ports in topology[balancer].listeners.iter().flat_map(|listener| listener.listen.sockets()) {
                 claims.push(PortClaim {
                     ports,

@@ -1,5 +1,6 @@
 //! The limits of a host process as directives of its unit.
 
+use itertools::Itertools as _;
 use rancher_topology::topology::{NodeId, Service, Topology};
 
 /// Returns a line `DIRECTIVE=VALUE` for each limit. Sources: systemd.exec(5), systemd.kill(5),
@@ -23,11 +24,12 @@ pub(crate) fn limits(service: &Service, version: u16) -> Vec<String> {
     ulimits.chain(others.into_iter().flatten()).collect()
 }
 
-/// Returns the directive that lets a host process bind its low port, if it needs one.
+/// Returns the directive that gives a host process its `cap-add` and its low port, also without root.
 pub(crate) fn capabilities(topology: &Topology, service: &Service, node: NodeId) -> Option<String> {
-    if topology.pool_of(node).has_ambient_capabilities() {
-        topology.low_port_without_root(service)?;
-        return Some("AmbientCapabilities=CAP_NET_BIND_SERVICE".to_owned());
+    let for_port = topology.low_port_without_root(service).map(|_| "NET_BIND_SERVICE");
+    let names: Vec<&str> = service.options.cap_add.iter().map(String::as_str).chain(for_port).collect();
+    if names.is_empty() || !topology.pool_of(node).has_ambient_capabilities() {
+        return None;
     }
-    None
+    Some(format!("AmbientCapabilities=CAP_{}", names.iter().sorted().dedup().join(" CAP_")))
 }

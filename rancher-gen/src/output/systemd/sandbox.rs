@@ -59,6 +59,8 @@ pub(crate) fn sandbox(topology: &Topology, instance: InstanceId) -> Vec<String> 
         _ => {}
     }
     let mut directives: Vec<String> = SERVER.map(str::to_owned).into();
+    // systemd merges the lines of this directive.
+    directives.extend(service.options.cap_add.iter().map(|name| format!("CapabilityBoundingSet=CAP_{name}")));
     // A private /tmp would hide these, and systemd deletes it at each stop.
     let files = service.files.iter().map(|file| file.path.as_str());
     if writable.iter().copied().chain(files).any(is_temporary) {

@@ -130,7 +130,7 @@ constructor! {
     /// Creates a load balancer in front of a pool, without listeners.
     LoadBalancer(targets: Name) {targets: one(targets)}
     kind placement address listeners subnets groups scheme health_check idle_timeout drain_timeout title allow
-    renamed_from health_check_host trusted_proxies behind access_log
+    renamed_from health_check_host trusted_proxies behind access_log metrics
 }
 
 constructor! {

@@ -147,7 +147,7 @@ constructor! {
     /// ```
     ListenerRule(forward: ListenerPort) {forward: forward.into()}
     host path targets health_check clients basic_auth maintenance maintenance_clients strip_path http2 error_page
-    response_headers compress stream_requests sticky access_log
+    response_headers compress stream_requests sticky access_log deny_paths
 }
 
 constructor! {

@@ -547,6 +547,7 @@ const SERVICE: Rows = &[
         Help("the proxy has this setting, for all sites: `load-balancers: {sites: {idle-timeout: 5m}}`"),
     ),
     ("behind trusted_proxies forward_headers cdn", CDN),
+    ("deny block_paths blocked_paths exclude_paths hidden_paths", Key("deny-paths")),
     ("strip_path_prefix strip_prefix", Key("strip-path")),
     ("websocket websockets", Help("remove the key: the proxy passes websockets by default")),
     ("grpc h2c http2", Help("write `protocol: grpc`")),

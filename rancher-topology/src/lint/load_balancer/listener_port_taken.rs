@@ -1,10 +1,12 @@
 //! A listener of a load balancer on nodes whose port another server of these nodes has.
 
+use std::net::Ipv4Addr;
+
 use crate::diagnostic::Severity;
 use crate::lint::{Context, Findings, Found, Lint};
 use crate::scalar::{Name, Protocol};
 use crate::topology::derived::ShortForm;
-use crate::topology::{Service, ServiceId, ServiceNetwork, Topology};
+use crate::topology::{Haproxy, Service, ServiceId, ServiceNetwork, Topology};
 
 pub(super) const LINT: Lint = Lint {
     id: "listener-port-taken",
@@ -62,26 +64,25 @@ endpoints:
 fn check(cx: &Context<'_>, findings: &mut Findings) {
     let topology = cx.topology;
     for (id, own) in topology.haproxies().filter(|(_, own)| !own.is_direct) {
+        if let Some(port) = &cx.document.load_balancers[id.0].metrics
+            && let Some((other, _)) = other_server(topology, own, port.value, None)
+        {
+            findings.push(
+                LINT.finding(
+                    format!(
+                        "`{other}` already uses port {} on the nodes of `{}`",
+                        port.value, topology[id].name
+                    ),
+                    port.span,
+                )
+                .why("HAProxy needs the port of its exporter on all addresses of its nodes")
+                .help("give the exporter another port"),
+            );
+        }
         for listener in &topology[id].listeners {
             let port = listener.listen.port;
-            let has_port = |service: &&Service| {
-                let mut listened = service.listen.iter().filter(|_| service.network == ServiceNetwork::Host);
-                let mut published = service.publish.iter().filter(|publish| {
-                    publish.address.is_none_or(|address| {
-                        address.is_unspecified() || own.virtual_address().is_none_or(|own| address == own)
-                    })
-                });
-                listened.any(|ports| ports.protocol == Protocol::Tcp && ports.range.contains(port))
-                    || published.any(|ports| ports.protocol == Protocol::Tcp && ports.host.contains(port))
-            };
-            let instances = own.nodes.iter().flat_map(|node| topology.instances_on(*node));
-            let found = instances
-                .map(|one| topology[*one].service)
-                .find(|service| !own.services.contains(service) && has_port(&&topology[*service]));
-            let other = match found {
-                Some(service) => topology[service].name.as_str(),
-                None if own.nodes.iter().any(|node| *topology.pool_of(*node).ssh_port == port) => "sshd",
-                None => continue,
+            let Some((other, found)) = other_server(topology, own, port, own.virtual_address()) else {
+                continue;
             };
             let message =
                 format!("`{other}` already uses port {port} on the nodes of `{}`", topology[id].name);
@@ -114,6 +115,35 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
             );
         }
     }
+}
+
+/// Returns the name and the service of a server that has a port on the nodes of a load balancer. sshd is no service.
+///
+/// HAProxy binds the port at `bound`, or else at all addresses.
+fn other_server<'t>(
+    topology: &'t Topology,
+    haproxy: &Haproxy,
+    port: u16,
+    bound: Option<Ipv4Addr>,
+) -> Option<(&'t str, Option<ServiceId>)> {
+    let has_port = |service: &Service| {
+        let mut listened = service.listen.iter().filter(|_| service.network == ServiceNetwork::Host);
+        let mut published = service.publish.iter().filter(|publish| {
+            publish
+                .address
+                .is_none_or(|address| address.is_unspecified() || bound.is_none_or(|bound| address == bound))
+        });
+        listened.any(|ports| ports.protocol == Protocol::Tcp && ports.range.contains(port))
+            || published.any(|ports| ports.protocol == Protocol::Tcp && ports.host.contains(port))
+    };
+    let instances = haproxy.nodes.iter().flat_map(|node| topology.instances_on(*node));
+    let mut services = instances.map(|instance| topology[*instance].service);
+    if let Some(service) =
+        services.find(|service| !haproxy.services.contains(service) && has_port(&topology[*service]))
+    {
+        return Some((topology[service].name.as_str(), Some(service)));
+    }
+    haproxy.nodes.iter().any(|node| *topology.pool_of(*node).ssh_port == port).then_some(("sshd", None))
 }
 
 /// Returns the help for a load balancer without `address`. The other server is sshd if it is no service.

@@ -26,7 +26,7 @@ endpoints:
 pub(super) const LINT: Lint = Lint {
     id: "private-path-served",
     severity: Severity::Error,
-    summary: "The application behind a private path also gets requests that bypass the path's `clients` or password.",
+    summary: "The application behind a private path also gets requests that bypass the path's `clients`, password or `deny-paths`.",
     reason: "The load balancer matches the path as the client spells it. An application accepts more spellings: Rails \
              treats `//admin` and `/admin.html` as `/admin`. Such a request does not match the private rule, and \
              another rule routes it to the same application. No proxy knows all spellings, so only the application can \
@@ -46,7 +46,8 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
     for (balancer, written) in cx.topology.load_balancers.iter().zip(cx.document.load_balancers.values()) {
         for (listener, written) in balancer.listeners.iter().zip(&written.listeners) {
             for (rule, written) in listener.rules.iter().zip(&written.rules) {
-                if rule.settings.is_private() && !rule.takes_all_paths() {
+                let is_guarded = rule.settings.is_private() || !rule.settings.denied_paths.is_empty();
+                if is_guarded && !rule.takes_all_paths() {
                     findings.found.extend(check_rule(cx.topology, listener, rule, written.span));
                 }
             }
@@ -98,7 +99,10 @@ fn is_more_open(settings: &RuleSettings, private: &RuleSettings) -> bool {
     let has_more_clients = settings.clients.is_empty() || !addresses(settings).is_subset(&addresses(private));
     let has_more_users =
         settings.users.is_empty() || settings.users.iter().any(|user| !private.users.contains(user));
-    !private.clients.is_empty() && has_more_clients || !private.users.is_empty() && has_more_users
+    let has_more_paths = private.paths_denied_beyond(settings).next().is_some();
+    has_more_paths
+        || !private.clients.is_empty() && has_more_clients
+        || !private.users.is_empty() && has_more_users
 }
 
 fn is_same_application(private: &Service, open: &Service) -> bool {
@@ -141,6 +145,9 @@ fn finding(rule: &ListenerRule, host: &str, open: &Service, span: Span) -> Diagn
     }
     if !rule.settings.users.is_empty() {
         keys.push("the same `basic-auth`".to_owned());
+    }
+    if !rule.settings.denied_paths.is_empty() {
+        keys.push(format!("`deny-paths: [{}]`", rule.settings.denied_paths.join(", ")));
     }
     LINT.finding(format!("`{name}` also serves the private path {host}{path}"), span)
         .why(format!("a request for another spelling, such as /{path}, misses this rule and reaches `{name}`"))

@@ -1,4 +1,4 @@
-//! A capability with which a container can take over its node.
+//! A capability with which a service can take over its node.
 
 use crate::diagnostic::Severity;
 use crate::lint::edit::take_out;
@@ -7,10 +7,11 @@ use crate::lint::{Context, Findings, Found, Lint};
 pub(super) const LINT: Lint = Lint {
     id: "dangerous-capability",
     severity: Severity::Warning,
-    summary: "A container has a capability that reaches beyond the container.",
+    summary: "A service has a capability with which it can take over its node.",
     reason: "`ALL`, `SYS_ADMIN`, `SYS_MODULE`, `SYS_RAWIO` and `DAC_READ_SEARCH` give access to the node's kernel or \
              files. In the host network, `NET_ADMIN` lets a container change the node's firewall, which the results \
-             of `reach` rely on. If the program needs the capability, allow this finding.",
+             of `reach` rely on. A host process becomes root with `CHOWN`, `DAC_OVERRIDE`, `FOWNER`, `SETFCAP`, `SETGID`, \
+             `SETUID` or `SYS_PTRACE`. If the program needs the capability, allow this finding.",
     source: "capabilities(7); open_by_handle_at(2).",
     bad: "\
 services:
@@ -35,12 +36,17 @@ fn check(cx: &Context<'_>, findings: &mut Findings) {
                 "SYS_RAWIO" => "access the node's hardware directly",
                 "DAC_READ_SEARCH" => "read files of the node outside its volumes",
                 "NET_ADMIN" if is_on_host => "change the node's firewall",
+                "CHOWN" | "DAC_OVERRIDE" | "FOWNER" | "SETFCAP" | "SETGID" | "SETUID" | "SYS_PTRACE"
+                    if !written.is_container() =>
+                {
+                    "become root on its node"
+                }
                 _ => continue,
             };
             findings.push(
                 LINT.finding(format!("`{}` can {power}", name.value), capability.span)
                     .here("through this capability")
-                    .why("an intruder in the container gets the same access")
+                    .why("an intruder in the service gets the same access")
                     .help("remove the capability, or allow this finding if the program needs it")
                     .suggest(vec![take_out(
                         ["services", name],

@@ -4,7 +4,7 @@ use super::{Resolver, plain, words};
 use crate::diagnostic::{Diagnostic, Span};
 use crate::document::compose::service_key;
 use crate::document::{self, Naming, Probe, Restart, Spanned};
-use crate::topology::{ServiceId, ServiceNetwork, Topology};
+use crate::topology::{Service, ServiceId, ServiceNetwork, Topology};
 
 /// The options that Compose file format 1 lacks, or that need the rendered units. Source: `config_schema_v1.json` of
 /// docker-compose 1.26.2.
@@ -170,13 +170,47 @@ fn conflict(topology: &Topology, id: ServiceId, key: &str) -> Option<(String, St
     Some((format!("with {}", old.engine), help))
 }
 
+/// The capabilities that other restrictions of the sandbox would make useless, or with which a process could leave it.
+const BEYOND_SANDBOX: [&str; 7] =
+    ["PERFMON", "SYS_ADMIN", "SYS_BOOT", "SYS_MODULE", "SYS_PTRACE", "SYS_RAWIO", "SYSLOG"];
+
+/// Like [`conflict`], for `cap-add` of a host process.
+fn conflict_of_capabilities(topology: &Topology, service: &Service) -> Option<(String, String)> {
+    if service.process()?.is_packaged {
+        let help =
+            "add a drop-in with `AmbientCapabilities` to `files`: `/etc/systemd/system/UNIT.d/60-own.conf`";
+        return Some(("for the unit of a package".into(), help.into()));
+    }
+    for name in &service.options.cap_add {
+        if name == "ALL" {
+            return Some((
+                "with `ALL` for a host process".into(),
+                "name each capability that it needs".into(),
+            ));
+        }
+        if BEYOND_SANDBOX.contains(&name.as_str()) && !service.privileged {
+            let help = "add `privileged: true`, which removes the sandbox";
+            return Some((format!("with `{name}` in the sandbox of a host process"), help.into()));
+        }
+    }
+    let mut pools = service.placement.iter().map(|node| topology.pool_of(*node));
+    let old = pools.find(|pool| !pool.has_ambient_capabilities())?;
+    let help = format!(
+        "a host process needs systemd 229 or later on `{}` for it. Remove the key, and run the process as root",
+        old.name
+    );
+    Some((format!("with systemd {}", old.systemd), help))
+}
+
 impl Resolver<'_> {
     pub(in crate::resolve) fn check_options(&mut self, topology: &Topology) {
         let document = self.document;
         for (spec, id) in document.services.values().zip(topology.service_ids()) {
             let service = &topology[id];
             for (key, span) in written(spec) {
-                let conflict = if !service.is_container() {
+                let conflict = if !service.is_container() && key == "cap-add" {
+                    conflict_of_capabilities(topology, service)
+                } else if !service.is_container() {
                     let help = match key {
                         "sysctls" => "move the key to the pool, under `nodes`",
                         _ => {

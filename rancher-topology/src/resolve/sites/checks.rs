@@ -140,6 +140,7 @@ fn refuse_keys_of_sites(spec: &Service, errors: &mut Vec<Diagnostic>) {
         ("https", spec.https.as_ref().map(|written| written.span)),
         ("clients", spec.clients.first().map(|name| name.span)),
         ("basic-auth", spec.basic_auth.keys().next().map(|user| user.span)),
+        ("deny-paths", spec.deny_paths.first().map(|path| path.span)),
         ("maintenance", spec.maintenance.as_ref().map(|written| written.span)),
         ("maintenance-clients", spec.maintenance_clients.first().map(|name| name.span)),
         ("strip-path", spec.strip_path.as_ref().map(|written| written.span)),

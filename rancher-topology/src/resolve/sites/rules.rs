@@ -73,6 +73,7 @@ impl Rules<'_> {
             health_check: Some(check),
             clients: spec.clients.clone(),
             basic_auth: spec.basic_auth.clone(),
+            deny_paths: spec.deny_paths.clone(),
             maintenance: spec.maintenance.clone(),
             maintenance_clients: spec.maintenance_clients.clone(),
             strip_path: if path.is_empty() { None } else { spec.strip_path.clone() },

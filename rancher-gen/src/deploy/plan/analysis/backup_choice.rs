@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 
 use crate::deploy::history::Terms;
 use crate::deploy::refusal::{Obstacle, Refusal};
-use crate::deploy::report::{size_in_words, time_in_words};
+use crate::deploy::report::time_in_words;
 use crate::remote::protocol::backups::Snapshot;
+use crate::table::size_in_words;
 
 /// The backups in the repository of a service.
 pub(super) struct Repository<'s> {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rancher_topology::Topology;
-use rancher_topology::rollout::{opened_sites, removed_sites};
+use rancher_topology::rollout::{opened_paths, opened_sites, removed_sites};
 use rancher_topology::topology::ListenerRule;
 
 use crate::deploy::plan::PlanInput;
@@ -15,6 +15,9 @@ pub(super) fn warnings(input: PlanInput<'_>) -> BTreeSet<String> {
     for old in &survey.earlier {
         for (site, restrictions) in opened_sites(old, topology) {
             warnings.insert(opening_warning(&site, &restrictions));
+        }
+        for path in opened_paths(old, topology) {
+            warnings.insert(format!("{path} opens: it is no longer in `deny-paths`"));
         }
         for site in removed_sites(old, topology) {
             warnings.insert(format!("{site} is no longer served"));

@@ -4,7 +4,8 @@ use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider, Scheme};
 use rancher_topology::rollout::{DataNeed, data_need};
-use rancher_topology::topology::{NodeId, Service, ServiceKind};
+use rancher_topology::scalar::ListenerProtocol;
+use rancher_topology::topology::{Listener, NodeId, Service, ServiceKind};
 use serde::Serialize;
 
 use super::alerts::{self, Alerts};
@@ -20,7 +21,10 @@ use crate::template::{Piece, Raw};
 #[derive(Serialize)]
 pub(super) struct Runbook {
     status: Raw,
+    usage: Raw,
     logs: Vec<Raw>,
+    /// The command that prints the slow requests, if a proxy on the nodes serves HTTP.
+    requests: Option<Raw>,
     history: Raw,
     deploy: Raw,
     rollback: Raw,
@@ -109,6 +113,14 @@ impl Lines {
     }
 }
 
+fn web_proxy(topology: &Topology) -> Option<&str> {
+    let is_http = |listener: &Listener| {
+        matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https)
+    };
+    let (_, haproxy) = topology.haproxies().find(|(id, _)| topology[*id].listeners.iter().any(is_http))?;
+    Some(&topology[haproxy.services[0]].name)
+}
+
 pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook, Unquotable> {
     let has_build_secrets =
         topology.services.iter().filter_map(|service| service.build()).any(|build| !build.secrets.is_empty());
@@ -143,6 +155,8 @@ pub(super) fn page(topology: &Topology, classes: &[NodeClass]) -> Result<Runbook
     let has_several_nodes = topology.nodes.len() > 1;
     Ok(Runbook {
         status: lines.of("status", &[])?,
+        usage: lines.of("status", &["--usage"])?,
+        requests: web_proxy(topology).map(|name| lines.of("logs", &[name, "--since", "1h"])).transpose()?,
         logs: servers
             .chain(databases)
             .chain(balancers)

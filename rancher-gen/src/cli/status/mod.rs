@@ -1,5 +1,7 @@
 //! `rancher-gen status`.
 
+mod usage;
+
 use crate::deploy::{
     Absence, Advice, AdviceEffect, AdvisedAction, BackupAges, Certificate, Cluster, InstanceStatus,
     JobResult, MemberRole, Status, UnreportedInstance, build_name, split_image,
@@ -19,6 +21,7 @@ use super::{Failure, Format, audit};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   rancher-gen status cluster.yaml
+  rancher-gen status cluster.yaml --usage
   rancher-gen status cluster.yaml --audit
   rancher-gen status cluster.yaml --format json | jq .services
 
@@ -38,6 +41,9 @@ pub(super) struct Args {
     /// Also compare each node's firewall, containers and units with the topology, as `audit` does
     #[arg(long)]
     audit: bool,
+    /// Also measure the load, the memory and the disks of each node, and the share of each service
+    #[arg(long)]
+    usage: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     format: Format,
@@ -53,6 +59,8 @@ struct AuditedStatus<'a> {
     status: &'a Status,
     /// The results of `--audit`.
     audit: Vec<&'a audit::Printed>,
+    /// The results of `--usage`.
+    usage: &'a [usage::NodeUsage],
 }
 
 pub(super) fn schema() -> Schema {
@@ -64,12 +72,13 @@ pub(super) fn run(args: &Args) -> Result<Exit, Failure> {
     let cluster = args.connection.cluster(&args.input, &topology)?;
     let mut status = cluster.status();
     let audits = if args.audit { audit_nodes(&cluster, &topology, &mut status) } else { Vec::new() };
+    let usage = if args.usage { usage::measure(&cluster, &topology, &mut status) } else { Vec::new() };
     super::print(&match args.format {
-        Format::Human if audits.is_empty() => human(&status),
-        Format::Human => human(&status) + "\n" + &audit::human(&audits),
+        Format::Human if audits.is_empty() => human(&status, &usage),
+        Format::Human => human(&status, &usage) + "\n" + &audit::human(&audits),
         Format::Json => {
             let audit = audits.iter().map(|answer| &answer.printed).collect();
-            super::json(&AuditedStatus { status: &status, audit })
+            super::json(&AuditedStatus { status: &status, audit, usage: &usage })
         }
     })?;
     let has_drift = args.audit && !status.differences.is_empty();
@@ -108,11 +117,12 @@ fn audit_nodes(cluster: &Cluster<'_>, topology: &Topology, status: &mut Status) 
     audits
 }
 
-fn human(status: &Status) -> String {
+fn human(status: &Status, usage: &[usage::NodeUsage]) -> String {
     let mut text = instances_table(status);
     text += &sites_table(status);
     text += &Certificate::tables(&status.certificates);
     text += &spans_table(status);
+    text += &usage::tables(usage);
     for holder in &status.deployments {
         text += &paragraph("note: ", &running_deployment(holder));
     }
