@@ -1,6 +1,6 @@
 //! `rancher-gen forward`.
 
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::process::Child;
 use std::sync::mpsc;
@@ -215,10 +215,16 @@ fn relay(mut client: &TcpStream, mut tunnel: Child) {
         return;
     };
     std::thread::scope(|scope| {
-        scope.spawn(move || io::copy(&mut client, &mut to_server));
-        let _ = io::copy(&mut from_server, &mut client);
+        scope.spawn(move || copy(&mut client, &mut to_server));
+        copy(&mut from_server, &mut client);
         drop(from_server);
         let _ = client.shutdown(Shutdown::Write);
     });
     let _ = tunnel.wait();
+}
+
+/// With the concrete types, `io::copy` uses splice(2), which locks the pipe against its reader while the socket is silent.
+fn copy(from: &mut dyn Read, to: &mut dyn Write) {
+    // A reset ends a connection as its closing does.
+    let _ = io::copy(from, to);
 }
