@@ -143,10 +143,10 @@ fn forwards_private_ports(cluster: &Cluster, file: &str) {
 
     let private = Forward::start(cluster, "private --local-port 8080");
     assert_eq!(private.address, "127.0.0.1:8080");
-    assert!(get(&private).ends_with('1'), "{}", get(&private));
+    assert_says(&get(&private), "Version: 1");
     assert_eq!(curl(&cluster.stranger, &["http://10.50.1.70:8080/"]), "");
     cluster.deploy(&file.edited("private: {image: 'lab/web:1'", "private: {image: 'lab/web:2'"), "");
-    eventually("the new container answers", || get(&private).ends_with('2'));
+    eventually("the new container answers", || get(&private).contains("Version: 2"));
 
     cluster.run("n-2", "docker stop private");
     assert_eq!(get(&private), "");
