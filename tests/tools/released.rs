@@ -360,6 +360,12 @@ fn commands_keep_their_options() {
             commands.extend(names.filter(|name| *name != "help").map(|name| format!("{command} {name}")));
             facts.extend(offered.iter().map(|offer| format!("rancher-gen{command}: {offer}")));
         }
+        // These commands list only the refusals that they can raise. A unit test shows that they still take the others.
+        for command in ["promote", "reboot", "restart", "uninstall"] {
+            let unlisted =
+                ["--accept [possible", "--force"].map(|option| format!("rancher-gen {command}: {option}"));
+            facts.retain(|fact| !unlisted.iter().any(|start| fact.starts_with(start)));
+        }
         facts
     });
 }

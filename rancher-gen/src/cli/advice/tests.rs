@@ -160,7 +160,7 @@ fn the_command_line_takes_every_advised_command_with_its_completion() {
 /// `Request::takes` relies on this table.
 #[test]
 fn each_command_takes_the_options_that_its_refusals_advise() {
-    let common = "--interrupt db --skip n --accept ufw --take-lock";
+    let common = "--interrupt db --skip n --accept ufw --force --take-lock";
     for own in [
         "deploy a.yaml --adopt n --leave db --move db --upgrade db --retire 10.0.0.1 --secrets a --mode static --at-once 2",
         "restore a.yaml db --adopt n --leave db --backup 1 --secrets a --from-environment live --from-secrets b",
@@ -170,6 +170,7 @@ fn each_command_takes_the_options_that_its_refusals_advise() {
         "rollback a.yaml --adopt n",
         "reboot a.yaml",
         "restart a.yaml db",
+        "promote a.yaml db",
         "uninstall a.yaml",
     ] {
         let command = format!("rancher-gen {own} {common}");

@@ -1,16 +1,19 @@
 //! `rancher-gen reboot`, `restart`, `promote` and `uninstall`.
 
-use crate::deploy::{End, Maintenance, Promotion, Reboot, Report, Version};
+use crate::deploy::{End, Maintenance, Promotion, Reboot, Refusal, Report, Version};
 use crate::exit::Exit;
 
+use super::options::risks;
 use super::printer::{Kind, error, summary};
 use super::{CommonArgs, Run, terminal};
 use crate::cli::Failure;
 
+const OF_RESTARTS: &[Refusal] = &[Refusal::OtherBuild, Refusal::UnsavedData];
+
 #[derive(Debug, clap::Subcommand)]
 pub(in crate::cli) enum Command {
     /// Reboot the nodes one at a time, while the others keep serving
-    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+    #[command(mut_args(|option| for_maintenance(option, OF_RESTARTS)), after_help = "Examples:
   rancher-gen reboot cluster.yaml db-2
   rancher-gen reboot cluster.yaml --upgrade --if-needed --yes
 
@@ -35,7 +38,7 @@ Exit codes:
         nodes: Vec<String>,
     },
     /// Restart a service on one node after another
-    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+    #[command(mut_args(|option| for_maintenance(option, OF_RESTARTS)), after_help = "Examples:
   rancher-gen restart cluster.yaml web
 
 It changes no file, image or secret.
@@ -51,7 +54,7 @@ Exit codes:
         service: String,
     },
     /// Make another member of a database its leader
-    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+    #[command(mut_args(|option| for_maintenance(option, &[Refusal::LostWrites])), after_help = "Examples:
   rancher-gen promote cluster.yaml db
   rancher-gen promote cluster.yaml db s2
 
@@ -73,7 +76,7 @@ Exit codes:
         node: Option<String>,
     },
     /// Remove a cluster from its machines, and keep its data
-    #[command(mut_arg("adopt", |own| own.hide(true)), after_help = "Examples:
+    #[command(mut_args(|option| for_maintenance(option, &[Refusal::EditedFiles, Refusal::FirewallRemoval])), after_help = "Examples:
   rancher-gen uninstall cluster.yaml --dry-run
 
 Removes the services, the installed files, the firewalls and the history. Data,
@@ -86,6 +89,15 @@ Exit codes:
         #[command(flatten)]
         common: CommonArgs,
     },
+}
+
+/// Keeps the help of a shared option to the refusals that a command can raise. A script can pass the same options to all.
+fn for_maintenance(option: clap::Arg, refusals: &[Refusal]) -> clap::Arg {
+    match option.get_id().as_str() {
+        "accept" => option.value_parser(risks(refusals)),
+        "adopt" | "force" => option.hide(true),
+        _ => option,
+    }
 }
 
 pub(in crate::cli) fn run(command: Command) -> Result<Exit, Failure> {

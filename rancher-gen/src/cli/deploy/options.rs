@@ -117,7 +117,7 @@ pub(in crate::cli) struct CommonArgs {
     #[arg(long, conflicts_with = "dry_run", help_heading = OVERRIDES, hide_short_help = true)]
     take_lock: bool,
     /// Accept one kind of risk that a refusal has named
-    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = risks(), help_heading = OVERRIDES, hide_short_help = true)]
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = risks(Refusal::ALL), help_heading = OVERRIDES, hide_short_help = true)]
     accept: Vec<String>,
     /// Accept edited-files, firewall-removal, other-authority, ufw, shared-data and take-over-data at once. This can
     /// lose data: prefer --accept
@@ -139,12 +139,12 @@ pub(in crate::cli) struct CommonArgs {
     pub(in crate::cli) connection: ConnectionArgs,
 }
 
-/// Returns the ids that `--accept` takes, each with the risk that it accepts.
-fn risks() -> PossibleValuesParser {
+/// Returns the ids that `--accept` takes, each with the risk that it accepts. The help has only `listed`.
+pub(super) fn risks(listed: &[Refusal]) -> PossibleValuesParser {
     let mut values = Vec::new();
     for refusal in Refusal::ALL {
         if let Some(risk) = refusal.accepted_risk() {
-            values.push(PossibleValue::new(refusal.id()).help(risk));
+            values.push(PossibleValue::new(refusal.id()).help(risk).hide(!listed.contains(refusal)));
         }
     }
     PossibleValuesParser::new(values)
