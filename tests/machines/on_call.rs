@@ -145,7 +145,11 @@ fn forwards_private_ports(cluster: &Cluster, file: &str) {
     assert_eq!(private.address, "127.0.0.1:8080");
     assert_says(&get(&private), "Version: 1");
     assert_eq!(curl(&cluster.stranger, &["http://10.50.1.70:8080/"]), "");
-    cluster.deploy(&file.edited("private: {image: 'lab/web:1'", "private: {image: 'lab/web:2'"), "");
+    // With a new container, the proxies first get the closed path as a gate.
+    let release = file
+        .edited("private: {image: 'lab/web:1'", "private: {image: 'lab/web:2'")
+        .edited("/metrics", "[/metrics, /debug]");
+    assert_says(&cluster.deploy(&release, ""), "closes shop.test: closed at /debug and /metrics");
     eventually("the new container answers", || get(&private).contains("Version: 2"));
 
     cluster.run("n-2", "docker stop private");
