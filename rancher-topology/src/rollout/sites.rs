@@ -34,7 +34,9 @@ pub fn opened_sites(old: &Topology, new: &Topology) -> Vec<(String, Vec<String>)
         let loses_clients = !before.clients.is_empty() && after.clients.is_empty();
         let loses_password = !before.users.is_empty() && after.users.is_empty();
         if loses_clients || loses_password {
-            opened.insert(address.name(), after.restrictions());
+            // A closed path does not keep the site private.
+            let remaining = RuleSettings { denied_paths: Vec::new(), ..after };
+            opened.insert(address.name(), remaining.restrictions());
         }
     }
     opened.into_iter().collect()

@@ -76,6 +76,16 @@ fn a_plan_names_each_path_that_opens() {
 }
 
 #[test]
+fn a_site_becomes_public_although_a_path_stays_closed() {
+    let (old, new) = (wiki(1, "clients: office, deny-paths: /debug"), wiki(1, "deny-paths: /debug"));
+    let warnings = plan(&old, &new, &options()).warnings;
+    assert!(
+        warnings.iter().any(|warning| warning.starts_with("wiki.example.com becomes public")),
+        "{warnings:?}"
+    );
+}
+
+#[test]
 fn new_rules_alone_need_only_the_reload() {
     assert_eq!(actions(&plan(&wiki(1, ""), &wiki(1, PASSWORD), &options())), ["install"]);
 }
