@@ -34,6 +34,7 @@ mod alerts;
 mod assets;
 mod backups;
 mod builds;
+mod careless_files;
 mod certificates;
 mod changes;
 mod clients;

@@ -40,7 +40,7 @@ fn await_orders(cluster: &Cluster) {
 
 /// Returns the first text between backticks that starts with these words.
 #[track_caller]
-fn advised<'t>(printed: &'t str, start: &str) -> &'t str {
+pub(crate) fn advised<'t>(printed: &'t str, start: &str) -> &'t str {
     printed.split('`').find(|part| part.starts_with(start)).unwrap_or_else(|| panic!("{printed}"))
 }
 
