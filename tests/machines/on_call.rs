@@ -121,7 +121,7 @@ fn shows_what_fills_a_node(cluster: &Cluster) {
     assert_eq!(node["memory-bytes"].to_string(), cluster.run("n-2", "free -b | awk '/^Mem/ { print $2 }'"));
     assert!(node["disks"].as_array().unwrap().iter().any(|disk| disk["path"] == "/"), "{node}");
 
-    // A `find` that never ends stands for a volume with many millions of files.
+    // A `find` that never ends simulates a volume with many millions of files.
     let endless = r#"printf '#!/bin/sh\ncase "$*" in *-xdev*) echo 20480 1 1; exec sleep 999;; esac\nexec /usr/bin/find "$@"\n'"#;
     cluster.run("n-2", &format!("{endless} >/usr/local/bin/find && chmod +x /usr/local/bin/find"));
     assert_says(&cluster.ends_with(0, "status --usage"), "notes over 20 MiB");

@@ -151,7 +151,7 @@ fn only_port(topology: &Topology, id: ServiceId) -> Result<u16, Failure> {
     )))
 }
 
-/// The address of the node stands for a socket on all addresses.
+/// For a socket on all addresses, the script prints the address of the node.
 fn address_on_node(address: Ipv4Addr, port: u16) -> String {
     format!(
         r"PATH=$PATH:/usr/sbin; ss -ltn 'sport = :{port}' | awk 'NR > 1 {{ print $4 }}' |

@@ -65,7 +65,7 @@ pub(super) fn find(topology: &Topology, id: ServiceId, node: Option<&str>) -> Re
 
 /// Returns the name of the process behind a load balancer, and any other name as it is.
 pub(super) fn service_name<'t>(topology: &'t Topology, name: &'t str) -> &'t str {
-    let is_service = topology.services.iter().any(|service| service.name.as_str() == name);
+    let is_service = topology.service_named(name).is_some();
     match topology.haproxies().find(|(id, _)| topology[*id].name.as_str() == name) {
         Some((_, haproxy)) if !is_service => topology[haproxy.services[0]].name.as_str(),
         _ => name,

@@ -13,7 +13,7 @@ use crate::topology::{Listener, ListenerRule, Topology};
 
 /// Returns the closed paths as a visitor sends them.
 ///
-/// With `strip-path`, a user can mean the path of the visitor or that of the server, so both are closed.
+/// With `strip-path`, a user can mean the visitor's path or the server's path, so both are closed.
 pub(super) fn of_rule(spec: &document::ListenerRule, stripped_prefix: Option<&str>) -> Vec<String> {
     let paths = spec.deny_paths.iter().filter_map(|written| plain_path(written.as_str()));
     paths.flat_map(|path| readings(path, stripped_prefix)).sorted().dedup().collect()

@@ -98,6 +98,6 @@ pub(super) fn is_https(listener: &Listener) -> bool {
     listener.listen.protocol == ListenerProtocol::Https
 }
 
-pub(super) fn is_http(listener: &Listener) -> bool {
+pub(in crate::output) fn is_http(listener: &Listener) -> bool {
     is_https(listener) || listener.listen.protocol == ListenerProtocol::Http
 }

@@ -19,6 +19,7 @@ use rancher_topology::topology::{ConfigFile, Haproxy, ListenerRule, NodeId, Rule
 use serde::Serialize;
 
 use self::listeners::Proxy;
+pub(super) use self::listeners::is_http;
 use super::{Context, RenderError, Rendering};
 use crate::template::Raw;
 

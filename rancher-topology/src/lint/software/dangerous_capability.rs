@@ -1,4 +1,4 @@
-//! A capability with which a service can take over its node.
+//! A capability that lets a service take over its node.
 
 use crate::diagnostic::Severity;
 use crate::lint::edit::take_out;
@@ -7,7 +7,7 @@ use crate::lint::{Context, Findings, Found, Lint};
 pub(super) const LINT: Lint = Lint {
     id: "dangerous-capability",
     severity: Severity::Warning,
-    summary: "A service has a capability with which it can take over its node.",
+    summary: "A service has a capability that lets it take over its node.",
     reason: "`ALL`, `SYS_ADMIN`, `SYS_MODULE`, `SYS_RAWIO` and `DAC_READ_SEARCH` give access to the node's kernel or \
              files. In the host network, `NET_ADMIN` lets a container change the node's firewall, which the results \
              of `reach` rely on. A host process becomes root with `CHOWN`, `DAC_OVERRIDE`, `FOWNER`, `SETFCAP`, `SETGID`, \

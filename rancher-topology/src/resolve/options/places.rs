@@ -170,7 +170,7 @@ fn conflict(topology: &Topology, id: ServiceId, key: &str) -> Option<(String, St
     Some((format!("with {}", old.engine), help))
 }
 
-/// The capabilities that other restrictions of the sandbox would make useless, or with which a process could leave it.
+/// The capabilities that are useless in the sandbox, or that let a process leave it.
 const BEYOND_SANDBOX: [&str; 7] =
     ["PERFMON", "SYS_ADMIN", "SYS_BOOT", "SYS_MODULE", "SYS_PTRACE", "SYS_RAWIO", "SYSLOG"];
 

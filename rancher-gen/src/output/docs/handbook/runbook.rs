@@ -4,8 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 use rancher_topology::Topology;
 use rancher_topology::document::{Deploy, Provider, Scheme};
 use rancher_topology::rollout::{DataNeed, data_need};
-use rancher_topology::scalar::ListenerProtocol;
-use rancher_topology::topology::{Listener, NodeId, Service, ServiceKind};
+use rancher_topology::topology::{NodeId, Service, ServiceKind};
 use serde::Serialize;
 
 use super::alerts::{self, Alerts};
@@ -14,6 +13,7 @@ use super::failures::any_of;
 use super::{NodeClass, file_argument, is_behind_cdn, node_names};
 use crate::answers::command::Command;
 use crate::output::docs::many;
+use crate::output::haproxy::is_http;
 use crate::output::terraform::label::label;
 use crate::quote::{Format, Unquotable};
 use crate::template::{Piece, Raw};
@@ -114,9 +114,6 @@ impl Lines {
 }
 
 fn web_proxy(topology: &Topology) -> Option<&str> {
-    let is_http = |listener: &Listener| {
-        matches!(listener.listen.protocol, ListenerProtocol::Http | ListenerProtocol::Https)
-    };
     let (_, haproxy) = topology.haproxies().find(|(id, _)| topology[*id].listeners.iter().any(is_http))?;
     Some(&topology[haproxy.services[0]].name)
 }
